@@ -53,6 +53,7 @@ absl::StatusOr<std::unique_ptr<Backends>> Backends::Create(Settings settings,
   }
   if (all->settings_.Uses(Kind::kLdap)) {
     WARREN_ASSIGN_OR_RETURN(all->ldap_, ldap::Backend::Create(servers.ldap, log));
+    all->ldap_places_ = servers.ldap.workers_max;
   }
   if (all->settings_.Uses(Kind::kOauth)) {
     WARREN_ASSIGN_OR_RETURN(all->oauth_,
@@ -73,6 +74,9 @@ broker::AuthChains Backends::Chains(const broker::TopologyFn& topology) {
   guard(Kind::kHttp, http_);
   guard(Kind::kLdap, ldap_);
   guard(Kind::kOauth, oauth_);
+  if (ldap_ != nullptr) guarded_[Kind::kLdap]->SetPlaces(ldap_places_);
+  // A token that waits for a provider's keys occupies nothing that other tokens need.
+  if (oauth_ != nullptr) guarded_[Kind::kOauth]->SetPlaces(SIZE_MAX / 2);
   if (settings_.Uses(Kind::kCache)) {
     cache_ = std::make_shared<CacheBackend>(BackendOf(settings_.cached, Cache::kBypass), &settings_,
                                             &clock_);
@@ -101,6 +105,8 @@ absl::Status Backends::Reload(const ServerSettings& servers) {
   absl::Status status;
   if (http_ != nullptr) http_->Reload(servers.http);
   if (ldap_ != nullptr) status.Update(ldap_->Reload(servers.ldap));
+  if (const auto ldap = guarded_.find(Kind::kLdap); ldap != guarded_.end() && status.ok())
+    ldap->second->SetPlaces(servers.ldap.workers_max);
   if (oauth_ != nullptr) status.Update(oauth_->Reload(servers.oauth));
   ClearCache();
   return status;

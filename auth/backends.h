@@ -88,6 +88,7 @@ class Backends {
   net::HttpClient client_;
   std::shared_ptr<http::Backend> http_;
   std::shared_ptr<ldap::Backend> ldap_;
+  size_t ldap_places_ = 0;  // The size of its pool at the start.
   std::shared_ptr<oauth::Backend> oauth_;
   std::map<Kind, std::shared_ptr<GuardedBackend>> guarded_;
   std::shared_ptr<CacheBackend> cache_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
@@ -17,12 +18,25 @@ using broker::Answer;
 using broker::Decision;
 using broker::Login;
 
+namespace {
+
+// The tags of external users do not depend on the topology.
+base::Share ShareOf(const broker::Principal& user) {
+  return {.owner = user.identity().ToText(),
+          .is_privileged = user.HasTag(*broker::Topology::Empty(), "administrator")};
+}
+
+}  // namespace
+
 class GuardedBackend::RememberingPrincipal final
     : public broker::Principal,
       public std::enable_shared_from_this<RememberingPrincipal> {
  public:
   RememberingPrincipal(std::shared_ptr<GuardedBackend> guard, broker::PrincipalPointer user)
-      : guard_(std::move(guard)), user_(std::move(user)), first_tick_(guard_->calls_.ticks()) {}
+      : guard_(std::move(guard)),
+        user_(std::move(user)),
+        share_(ShareOf(*user_)),
+        first_tick_(guard_->calls_.ticks()) {}
 
   const std::string& name() const override { return user_->name(); }
   const std::string& login_name() const override { return user_->login_name(); }
@@ -55,6 +69,7 @@ class GuardedBackend::RememberingPrincipal final
     base::MonotonicTime at;
     uint64_t expirations = 0;
     bool is_asked_again = false;
+    std::optional<base::MonotonicTime> skipped_since = {};  // See OnSkipped().
   };
   using Answers = absl::flat_hash_map<std::string, Remembered>;
   static constexpr char kHasRoutingKey = 'k';
@@ -69,9 +84,11 @@ class GuardedBackend::RememberingPrincipal final
   }
   bool WasAllowed(const std::string& key) const;
   void Remember(const std::string& key, const Answer& answer, uint64_t expirations) const;
+  void OnSkipped(const std::string& key, base::MonotonicTime began) const;
 
   const std::shared_ptr<GuardedBackend> guard_;
   const broker::PrincipalPointer user_;
+  const base::Share share_;
   const uint64_t first_tick_;
   mutable std::atomic<uint64_t> revocations_ = 0;
   mutable std::mutex mutex_;
@@ -105,7 +122,9 @@ Decision GuardedBackend::RememberingPrincipal::Decide(const AccessRequest& reque
 }
 
 void GuardedBackend::RememberingPrincipal::Ask(const AccessRequest& request, AnswerFn done) const {
+  constexpr size_t kKeyBytesMax = 1024;  // Each of the three names has at most 255 bytes.
   const std::string key = KeyOf(request);
+  if (key.size() > kKeyBytesMax) return done({.reason = "the name is too long"});
   const auto self = shared_from_this();
   const auto answer = std::make_shared<AnswerFn>(std::move(done));
   const auto fail = [self, key, answer](const std::string& why) {
@@ -117,19 +136,50 @@ void GuardedBackend::RememberingPrincipal::Ask(const AccessRequest& request, Ans
     (*answer)({.is_allowed = was_allowed, .is_error = !was_allowed, .reason = why});
   };
   const base::MonotonicTime began = guard_->clock_.Now();
-  const absl::StatusOr<uint64_t> id = guard_->calls_.Begin(
-      {.wait = WasAllowed(key) ? PendingCalls::kUsualTime : absl::InfiniteDuration(),
-       .give_up = fail});
-  auto on_answer = [self, key, answer, fail, began, id,
-                    expirations = guard_->expirations_.load()](Answer given) {
-    self->Remember(key, given, expirations);
-    self->guard_->Count(&BackendCounters::checks, began, given.is_allowed, given.is_error);
-    if (id.ok() && !self->guard_->calls_.End(*id, given.is_error)) return;
-    if (given.is_error) return fail(given.reason);
-    (*answer)(std::move(given));
+  auto start = [self, key, answer, fail, began, asked = request, vhost = std::string(request.vhost),
+                name = std::string(request.name),
+                routing_key = std::string(request.key)](std::optional<uint64_t> id) {
+    if (!id) return self->OnSkipped(key, began);
+    self->user_->Ask({asked.kind, asked.right, vhost, name, routing_key},
+                     [self, key, answer, fail, began, id = *id,
+                      expirations = self->guard_->expirations_.load()](Answer given) {
+                       self->Remember(key, given, expirations);
+                       self->guard_->Count(&BackendCounters::checks, began, given.is_allowed,
+                                           given.is_error);
+                       if (!self->guard_->calls_.End(id, given.is_error)) return;
+                       if (given.is_error) return fail(given.reason);
+                       (*answer)(std::move(given));
+                     });
   };
-  if (!id.ok()) return on_answer({.is_error = true, .reason = std::string(id.status().message())});
-  user_->Ask(request, std::move(on_answer));
+  // A revocation must not wait for the user's questions about new names.
+  const bool was_allowed = WasAllowed(key);
+  const absl::Status begun = guard_->calls_.Begin(
+      {.share = {(was_allowed ? "again " : "first ") + share_.owner, share_.is_privileged},
+       .wait = was_allowed ? PendingCalls::kUsualTime : absl::InfiniteDuration(),
+       .give_up = fail,
+       .start = std::move(start)});
+  if (begun.ok()) return;
+  OnSkipped(key, began);
+  fail(std::string(begun.message()));
+}
+
+// The server was not asked, because too many checks were waiting. If it answers those, the user has
+// caused the backlog, and must not keep a revoked permission that way.
+void GuardedBackend::RememberingPrincipal::OnSkipped(const std::string& key,
+                                                     base::MonotonicTime began) const {
+  guard_->Count(&BackendCounters::checks, began, /*is_allowed=*/false, /*is_error=*/true);
+  const bool is_outage = !guard_->calls_.HasJustAnswered();
+  const base::MonotonicTime now = guard_->clock_.Now();
+  const std::lock_guard lock(mutex_);
+  const auto found = AnswersFor(key).find(key);
+  if (found == AnswersFor(key).end()) return;
+  Remembered& known = found->second;
+  known.is_asked_again = false;
+  const base::MonotonicTime since = known.skipped_since.value_or(now);
+  known.skipped_since = is_outage ? std::nullopt : std::optional(since);
+  if (is_outage || now - since < 2 * guard_->settings_.timeout) return;
+  AnswersFor(key).erase(found);
+  ++revocations_;
 }
 
 bool GuardedBackend::RememberingPrincipal::WasAllowed(const std::string& key) const {
@@ -144,6 +194,7 @@ void GuardedBackend::RememberingPrincipal::Remember(const std::string& key, cons
   Answers& answers = AnswersFor(key);
   if (const auto found = answers.find(key); found != answers.end()) {
     found->second.is_asked_again = false;
+    found->second.skipped_since.reset();
     if (answer.is_error) return;
     if (found->second.is_allowed && !answer.is_allowed) ++revocations_;
     answers.erase(found);
@@ -182,25 +233,45 @@ void GuardedBackend::LogIn(const broker::Credentials& credentials, const broker:
     return count({.why_not = "only clients on this machine are accepted"});
   }
   const auto answer = std::make_shared<broker::LoginFn>(std::move(done));
-  const auto give_up = [answer](const std::string& why) {
+  const size_t key = absl::HashOf(credentials.kind, credentials.user, credentials.secret.Reveal());
+  PendingCalls::Call call = LoginCall(key, peer.address);
+  call.give_up = [answer](const std::string& why) {
     (*answer)({.why_not = why, .is_error = true});
   };
-  const absl::StatusOr<uint64_t> id = calls_.Begin({.address = peer.address, .give_up = give_up});
-  if (!id.ok()) {
-    CountLogin(began, {.is_error = true});
-    return give_up(std::string(id.status().message()));
-  }
-  backend_->LogIn(credentials, peer,
-                  [self = shared_from_this(), answer, began, id = *id](Login login) {
-                    self->CountLogin(began, login);
-                    if (!self->calls_.End(id, login.is_error)) return;
-                    // A token contains its permissions.
-                    if (login.principal != nullptr && self->kind_ != Kind::kOauth) {
-                      login.principal =
-                          std::make_shared<RememberingPrincipal>(self, std::move(login.principal));
-                    }
-                    (*answer)(std::move(login));
-                  });
+  call.start = [self = shared_from_this(), credentials, peer, key, answer,
+                began](std::optional<uint64_t> id) {
+    if (!id) return self->CountLogin(began, {.is_error = true});
+    self->backend_->LogIn(credentials, peer, [self, key, answer, began, id = *id](Login login) {
+      self->CountLogin(began, login);
+      if (login.principal != nullptr) self->RememberCredentials(key, *login.principal);
+      if (!self->calls_.End(id, login.is_error)) return;
+      // A token contains its permissions.
+      if (login.principal != nullptr && self->kind_ != Kind::kOauth) {
+        login.principal = std::make_shared<RememberingPrincipal>(self, std::move(login.principal));
+      }
+      (*answer)(std::move(login));
+    });
+  };
+  const absl::Status begun = calls_.Begin(std::move(call));
+  if (begun.ok()) return;
+  CountLogin(began, {.is_error = true});
+  (*answer)({.why_not = std::string(begun.message()), .is_error = true});
+}
+
+PendingCalls::Call GuardedBackend::LoginCall(size_t key, const std::string& address) const {
+  const std::lock_guard lock(mutex_);
+  const auto user = known_.find(key);
+  if (user == known_.end()) return {.kind = PendingCalls::Call::Kind::kLogin, .share = {address}};
+  return {.kind = PendingCalls::Call::Kind::kKnownLogin,
+          .share = {absl::StrCat(address, " ", user->second.owner), user->second.is_privileged}};
+}
+
+void GuardedBackend::RememberCredentials(size_t key, const broker::Principal& user) {
+  constexpr size_t kKnownMax = 10'000;
+  base::Share share = ShareOf(user);
+  const std::lock_guard lock(mutex_);
+  if (known_.size() >= kKnownMax && !known_.contains(key)) known_.erase(known_.begin());
+  known_[key] = std::move(share);
 }
 
 void GuardedBackend::Stop() {

@@ -2,8 +2,12 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <memory>
 #include <mutex>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
 
 #include "auth/counters.h"
 #include "auth/pending_calls.h"
@@ -13,7 +17,9 @@
 
 namespace warren::auth {
 
-// Counts the calls of a backend, gives each one a deadline, and limits their number.
+// Counts the calls of a backend, gives each one a deadline, and charges it to a share. A check is
+// charged to its user. A login is charged to its address, because anyone can claim a name. With
+// credentials that the backend has accepted before, it has a share of its own at that address.
 //
 // If a server decides about permissions, each login remembers what the server has allowed. A client
 // asks again at the next use after Settings::refresh_interval. If the server fails or is slow then,
@@ -32,6 +38,7 @@ class GuardedBackend final : public broker::AuthBackend,
              broker::LoginFn done) override;
   void Stop() override;
 
+  void SetPlaces(size_t places) { calls_.SetPlaces(places); }  // See PendingCalls.
   // All clients ask again at their next use of a permission.
   void ExpireAnswers() { ++expirations_; }
   BackendCounters counters() const;
@@ -42,6 +49,9 @@ class GuardedBackend final : public broker::AuthBackend,
   void Count(CallCounts BackendCounters::*which, base::MonotonicTime began, bool is_allowed,
              bool is_error);
   void CountLogin(base::MonotonicTime began, const broker::Login& login);
+  // Returns a call with its kind and share. `key` is a hash of the credentials.
+  PendingCalls::Call LoginCall(size_t key, const std::string& address) const;
+  void RememberCredentials(size_t key, const broker::Principal& user);
 
   const Kind kind_;
   const std::shared_ptr<broker::AuthBackend> backend_;
@@ -52,6 +62,8 @@ class GuardedBackend final : public broker::AuthBackend,
   std::atomic<uint64_t> expirations_ = 0;
   mutable std::mutex mutex_;
   BackendCounters counters_;  // Guarded by mutex_.
+  // Guarded by mutex_. Users by the hash of their credentials. Only decides the order of logins.
+  absl::flat_hash_map<size_t, base::Share> known_;
   PendingCalls calls_;
 };
 

@@ -3,6 +3,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "gmock/gmock.h"
@@ -131,6 +132,60 @@ TEST_F(GuardedBackendTest, PendingLoginsAreLimitedPerAddressAndNode) {
   server_->Accept();
   EXPECT_FALSE(LogIn(*guard_)->HasCome());
   EXPECT_EQ(guard_->counters().pending, 3u);
+}
+
+TEST_F(GuardedBackendTest, InventedCredentialsDoNotDelayKnownOnesFromTheSameAddress) {
+  settings_.pending_logins_per_address_max = settings_.pending_logins_max = 10;
+  guard_->SetPlaces(4);
+  ConnectedUser();
+  for (int i = 0; i < 20; ++i) LogIn(*guard_, "10.0.0.1", "guess");
+  EXPECT_EQ(server_->logins.size(), 2u);
+  EXPECT_FALSE(LogIn(*guard_)->HasCome());
+  EXPECT_EQ(server_->logins.size(), 3u);
+}
+
+TEST_F(GuardedBackendTest, AThreadDoesNotWorkForTheCallsOfOtherThreads) {
+  PendingCalls calls(&settings_, &clock_);
+  std::thread::id starter;
+  const auto begin_other = [&] {
+    EXPECT_TRUE(calls.Begin({.start = [&](auto) { starter = std::this_thread::get_id(); }}).ok());
+  };
+  EXPECT_TRUE(calls.Begin({.start = [&](auto) { std::thread(begin_other).join(); }}).ok());
+  calls.Stop();
+  EXPECT_NE(starter, std::this_thread::get_id());
+}
+
+TEST_F(GuardedBackendTest, NewQuestionsDelayNeitherLoginsNorRevocations) {
+  guard_->SetPlaces(4);
+  const broker::PrincipalPointer user = ConnectedUser();
+  for (int i = 0; i < 20; ++i) Ask(*user, "other");
+  EXPECT_EQ(server_->questions.size(), 2u);
+  Ask(*user);
+  EXPECT_EQ(server_->questions.size(), 3u);
+  LogIn(*guard_);
+  EXPECT_EQ(server_->logins.size(), 1u);
+}
+
+TEST_F(GuardedBackendTest, ABacklogKeepsAPermissionOnlyWhileTheServerAnswersNothing) {
+  settings_.timeout = absl::Milliseconds(100);
+  const broker::PrincipalPointer user = ConnectedUser();
+  const auto survives_backlog = [&](const broker::Principal& asker) {
+    guard_->SetPlaces(0);
+    std::shared_ptr<Later<Answer>> answer;
+    for (int i = 0; i < 7; ++i) {
+      answer = Ask(asker);
+      clock_.Advance(settings_.timeout);
+      answer->Await();
+    }
+    return answer->result.is_allowed;
+  };
+  const auto login = LogIn(*guard_);
+  server_->Accept();
+  Ask(*login->Await().principal);
+  Reply({.is_allowed = true});
+  EXPECT_FALSE(survives_backlog(*user));
+  clock_.Advance(absl::Minutes(1));
+  EXPECT_TRUE(survives_backlog(*login->result.principal));
 }
 
 TEST_F(GuardedBackendTest, AfterATimeoutLoginsWaitBrieflyUntilTheServerAnswersAgain) {

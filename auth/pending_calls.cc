@@ -6,64 +6,103 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "base/thread_name.h"
 #include "base/timed_wait.h"
 
 namespace warren::auth {
 
-absl::StatusOr<uint64_t> PendingCalls::Begin(Call call) {
-  constexpr size_t kChecksMax = 16'384;
+void PendingCalls::SetPlaces(size_t places) {
+  constexpr size_t kWaitingChecksMax = 32'768;
+  const Queue::Limits limits{
+      .running_max = places, .reserve = places / 8, .waiting_max = kWaitingChecksMax};
+  const std::lock_guard lock(mutex_);
+  logins_.set_limits(limits);
+  checks_.set_limits(limits);
+}
+
+absl::Status PendingCalls::CheckRoom(const Call& call) const {
   const auto too_many = [](size_t count, const char* what) {
     return absl::ResourceExhaustedError(absl::StrCat(count, what));
   };
-  const std::lock_guard lock(mutex_);
   if (is_stopped_) return absl::CancelledError("the node is stopping");
-  if (!call.address && calls_.size() - logins_ >= kChecksMax) {
-    return too_many(kChecksMax, " permission checks are waiting for an answer");
+  if (call.kind == Call::Kind::kCheck) {
+    if (checks_.HasRoom(call.share)) return absl::OkStatus();
+    return too_many(checks_.SizeOf(call.share), " permission checks of this user are waiting");
   }
-  if (call.address) {
-    if (logins_ >= settings_.pending_logins_max) {
-      return too_many(logins_, " logins are waiting; see warren.auth.pending_logins_max");
-    }
-    uint32_t& of_address = logins_by_address_[*call.address];
-    if (of_address >= settings_.pending_logins_per_address_max) {
-      return too_many(of_address,
-                      " logins from this address are waiting; see "
-                      "warren.auth.pending_logins_per_address_max");
-    }
-    ++of_address;
-    ++logins_;
+  // Invented names must not use up the room of the users.
+  const size_t room = call.kind == Call::Kind::kKnownLogin ? 2 : 1;
+  if (logins_.size() >= room * settings_.pending_logins_max) {
+    return too_many(logins_.size(), " logins are waiting; see warren.auth.pending_logins_max");
   }
+  const size_t own = logins_.SizeOf(call.share);
+  if (own < settings_.pending_logins_per_address_max) return absl::OkStatus();
+  return too_many(
+      own, " logins from this address are waiting; see warren.auth.pending_logins_per_address_max");
+}
+
+absl::Status PendingCalls::Begin(Call call) {
+  std::unique_lock lock(mutex_);
+  WARREN_RETURN_IF_ERROR(CheckRoom(call));
   call.wait = std::min({call.wait, settings_.timeout, is_silent_ ? kWaitWhileSilent : call.wait});
-  calls_.emplace(++last_id_, Pending{std::move(call), clock_.Now()});
+  QueueOf(call).Push(call.share, ++last_id_);
+  calls_.emplace(last_id_, Pending{.call = std::move(call), .began = clock_.Now()});
   if (!thread_.joinable()) thread_ = std::thread([this] { Run(); });
   if (std::exchange(is_idle_, false)) changed_.notify_one();
-  return last_id_;
+  StartWaiting(lock);
+  return absl::OkStatus();
+}
+
+// A backend may answer during `start`, so a recursion could be as deep as the queue is long. Other
+// threads start their own calls: a shard must not verify the tokens of the whole node.
+void PendingCalls::StartWaiting(std::unique_lock<std::mutex>& lock) {
+  if (!starting_.insert(std::this_thread::get_id()).second) return;
+  while (!is_stopped_) {
+    std::optional<uint64_t> id = logins_.Take();
+    if (!id) id = checks_.Take();
+    if (!id) break;
+    Pending& pending = calls_.find(*id)->second;
+    pending.started = *starts_.insert(clock_.Now());
+    auto start = std::exchange(pending.call.start, nullptr);
+    lock.unlock();
+    std::exchange(start, nullptr)(id);
+    lock.lock();
+  }
+  starting_.erase(std::this_thread::get_id());
 }
 
 bool PendingCalls::End(uint64_t id, bool is_error) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   const auto found = calls_.find(id);
   if (found == calls_.end()) return false;
+  const base::MonotonicTime now = clock_.Now();
   // A server that refuses connections fails at once, and needs no shorter wait.
-  is_silent_ = is_error && clock_.Now() - found->second.began >= kWaitWhileSilent;
+  is_silent_ = is_error && now - found->second.started.value_or(now) >= kWaitWhileSilent;
+  if (!is_error) answered_ = now;
   const bool is_waiting = found->second.call.give_up != nullptr;
   Erase(found);
+  StartWaiting(lock);
   return is_waiting;
 }
 
+// The id of a call that has not started stays in its queue.
 PendingCalls::Calls::iterator PendingCalls::Erase(Calls::iterator call) {
-  if (const std::optional<std::string>& address = call->second.call.address) {
-    --logins_;
-    if (--logins_by_address_[*address] == 0) logins_by_address_.erase(*address);
+  if (const std::optional<base::MonotonicTime>& started = call->second.started) {
+    starts_.erase(starts_.find(*started));
+    QueueOf(call->second.call).Finish(call->second.call.share);
   }
   return calls_.erase(call);
 }
 
+// The backlog of one user says nothing about the server.
 bool PendingCalls::IsSlow() const {
   const std::lock_guard lock(mutex_);
-  return is_silent_ ||
-         (!calls_.empty() && clock_.Now() - calls_.begin()->second.began >= kUsualTime);
+  return is_silent_ || (!starts_.empty() && clock_.Now() - *starts_.begin() >= kUsualTime);
+}
+
+bool PendingCalls::HasJustAnswered() const {
+  const std::lock_guard lock(mutex_);
+  return answered_ && clock_.Now() - *answered_ < kWaitWhileSilent;
 }
 
 uint64_t PendingCalls::size() const {
@@ -88,15 +127,23 @@ void PendingCalls::Run() {
 
 void PendingCalls::GiveUpOverdue(std::unique_lock<std::mutex>& lock) {
   std::vector<Call> overdue;
+  std::vector<Call> dropped;
   const base::MonotonicTime now = clock_.Now();
   for (auto each = calls_.begin(); each != calls_.end();) {
-    Call& call = each->second.call;
-    const absl::Duration age = now - each->second.began;
-    if (call.give_up != nullptr && (age >= call.wait || is_stopped_)) {
+    auto& [call, began, started] = each->second;
+    if (is_silent_ && !started) call.wait = std::min(call.wait, kWaitWhileSilent);
+    if (call.give_up != nullptr && (now - began >= call.wait || is_stopped_)) {
       overdue.push_back({.wait = call.wait, .give_up = std::exchange(call.give_up, nullptr)});
     }
-    is_silent_ |= age >= settings_.timeout;
-    each = age >= settings_.timeout ? Erase(each) : std::next(each);
+    const bool ends = now - started.value_or(began) >= settings_.timeout || is_stopped_;
+    is_silent_ |= ends && started.has_value();
+    if (ends && !started) dropped.push_back({.start = std::exchange(call.start, nullptr)});
+    each = ends ? Erase(each) : std::next(each);
+  }
+  if (!dropped.empty()) {
+    const auto is_dropped = [this](uint64_t id) { return !calls_.contains(id); };
+    logins_.EraseIf(is_dropped);
+    checks_.EraseIf(is_dropped);
   }
   const bool is_stopped = is_stopped_;
   lock.unlock();
@@ -104,8 +151,11 @@ void PendingCalls::GiveUpOverdue(std::unique_lock<std::mutex>& lock) {
     call.give_up(is_stopped ? "the node is stopping"
                             : "no answer within " + absl::FormatDuration(call.wait));
   }
+  for (Call& call : dropped) call.start(std::nullopt);
   overdue.clear();
+  dropped.clear();
   lock.lock();
+  StartWaiting(lock);
 }
 
 void PendingCalls::Stop() {

@@ -48,6 +48,7 @@ warren_test(
     crc32c_test.cc
     data_directory_test.cc
     duration_sampler_test.cc
+    fair_queue_test.cc
     growing_timeout_test.cc
     histogram_test.cc
     identity_test.cc

@@ -183,6 +183,28 @@ class ChainTest(BackendCase):
         self.web.denied.add("q")
         self.assertEqual(client.next().name, "basic.cancel")
 
+    def test_the_questions_of_one_user_leave_room_for_the_others(self):
+        self.start({"auth_http.request_timeout": 60_000, "warren.auth.timeout": 600_000})
+        usual, workers, released = self.web.answer, threading.Semaphore(100), threading.Event()
+        self.addCleanup(released.set)
+
+        def answer(path, fields):
+            with workers:
+                if (path, fields["username"]) == ("/resource", "eve"):
+                    released.wait()
+                return usual(path, fields)
+
+        self.web.answer = answer
+        eve = self.node.client(user="eve", password=PASSWORD)
+        for channel in range(2, 122):
+            eve.say("channel.open", {}, channel)
+            eve.say("queue.declare", {"queue": f"q{channel}"}, channel)
+        await_that(lambda: len(self.web.asked("/resource")) >= 50, "the server has the first questions")
+        self.assertTrue(self.declares(self.node.client(**ANN), "q"))
+        self.assertLess(len(self.web.asked("/resource")), 100)
+        released.set()
+        await_that(lambda: len(self.web.asked("/resource")) > 120, "the server gets the other questions")
+
     def test_the_status_403_revokes_a_permission(self):
         self.start()
         client = self.node.client(**ANN)

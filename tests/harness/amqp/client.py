@@ -17,8 +17,8 @@ class Client:
             self._player.finish()
             raise
 
-    def say(self, method, fields):
-        self._player._say("C", 1, method, fields)
+    def say(self, method, fields, channel=1):
+        self._player._say("C", channel, method, fields)
 
     def ask(self, method, fields):
         self.say(method, fields)
