@@ -225,7 +225,6 @@ class Broker {
   base::SystemClock system_clock_;
   base::Logger logger_;
   std::atomic<bool> ready_ = false;
-  std::atomic<int> waiting_for_backends_ = 0;  // Threads in LogIn() and Allows().
 
   std::unique_ptr<BrokerCore> core_;
   std::unique_ptr<CatalogWriter> writer_;

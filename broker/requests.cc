@@ -1,5 +1,5 @@
 // Broker: requests of other threads that wait for a shard or a backend.
-#include <atomic>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -42,13 +42,10 @@ absl::StatusOr<uint64_t> Count(const DirectoryResult<MessagesGone>& result) {
 }
 
 // Calls begin(answer), and waits until a backend calls answer(result). Returns nullopt if it does
-// not do so in time. The callers are pooled threads, so only a few of them may wait long.
+// not do so in time.
 template <typename Result, typename Begin>
-std::optional<Result> AwaitBackend(std::atomic<int>* waiting, Begin begin) {
-  constexpr int kLongWaitsMax = 4;
-  constexpr absl::Duration kShortWait = absl::Milliseconds(250);
-  constexpr absl::Duration kUsualWait = absl::Seconds(2);
-  constexpr absl::Duration kLongWait = absl::Seconds(30);
+std::optional<Result> AwaitBackend(Begin begin) {
+  constexpr absl::Duration kBackendTimeout = absl::Seconds(30);
   struct Shared {
     Result result{};
     base::Notification done;
@@ -58,11 +55,7 @@ std::optional<Result> AwaitBackend(std::atomic<int>* waiting, Begin begin) {
     answer->result = std::move(result);
     answer->done.Notify();
   });
-  bool is_answered = answer->done.WaitFor(*waiting < kLongWaitsMax ? kUsualWait : kShortWait);
-  if (!is_answered) {
-    is_answered = ++*waiting <= kLongWaitsMax && answer->done.WaitFor(kLongWait);
-    --*waiting;
-  }
+  const bool is_answered = answer->done.WaitFor(kBackendTimeout);
   return is_answered ? std::optional(std::move(answer->result)) : std::nullopt;
 }
 
@@ -72,9 +65,8 @@ Login Broker::LogIn(Credentials credentials, const Peer& peer) {
   const auto begin = [&](LoginFn done) {
     core_->shared().authenticator->LogIn(std::move(credentials), peer, std::move(done));
   };
-  return AwaitBackend<Login>(&waiting_for_backends_, begin)
-      .value_or(
-          Login{.why_not = "the authentication backend did not answer in time", .is_error = true});
+  return AwaitBackend<Login>(begin).value_or(
+      Login{.why_not = "the authentication backend did not answer in time", .is_error = true});
 }
 
 Answer Broker::Ask(const Principal& principal, const AccessRequest& asked) {
@@ -85,7 +77,7 @@ Answer Broker::Ask(const Principal& principal, const AccessRequest& asked) {
   const Decision decision = principal.Decide(request, *topology(), &rules);
   if (decision != Decision::kPending) return {.is_allowed = decision == Decision::kAllowed};
   const auto begin = [&](Principal::AnswerFn done) { principal.Ask(request, std::move(done)); };
-  return AwaitBackend<Answer>(&waiting_for_backends_, begin).value_or(Answer{.is_error = true});
+  return AwaitBackend<Answer>(begin).value_or(Answer{.is_error = true});
 }
 
 absl::StatusOr<uint64_t> Broker::PurgeQueue(const QueuePointer& queue) {

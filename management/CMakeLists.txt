@@ -17,7 +17,6 @@ warren_library(
     http/gzip_stream.cc
     http/path_prefix_handler.cc
     http/reply.cc
-    http/request_pools.cc
     static_files.cc
     http/url.cc
     list.cc
@@ -25,6 +24,7 @@ warren_library(
     login.cc
     request.cc
     request_audit.cc
+    request_pools.cc
     route.cc
     routes/binding_hash.cc
     routes/bindings.cc
@@ -82,12 +82,12 @@ warren_test(
     http/columns_test.cc
     http/path_prefix_handler_test.cc
     http/reply_test.cc
-    http/request_pools_test.cc
     static_files_test.cc
     http/url_test.cc
     list_test.cc
     live_updates_test.cc
     login_test.cc
+    request_pools_test.cc
     routes/accounts_test.cc
     routes/binding_hash_test.cc
     routes/dead_letters_test.cc

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -14,7 +13,6 @@
 
 #include "base/plugins.h"
 #include "base/text.h"
-#include "base/timed_wait.h"
 #include "management/http/reply.h"
 #include "management/request_audit.h"
 
@@ -81,6 +79,18 @@ size_t BodyBytesMax(const Route& route) {
   return may_be_large ? SIZE_MAX : size_t{2} << 20;  // A parameter's value may have 1 MiB.
 }
 
+Lane LaneOf(const Route& route, const net::HttpRequest& http) {
+  const auto is_below = [&route](std::string_view path) { return route.path.starts_with(path); };
+  if (is_below("/api/health") || is_below("/api/aliveness-test/")) return Lane::kHealthCheck;
+  if (route.method == "GET") return Lane::kRead;
+  const bool takes_messages = route.method == "POST" && is_below("/api/queues/{vhost}/");
+  // A policy is compared with all names of its vhost. A parsed body needs many times its size.
+  const bool is_costly = takes_messages || is_below("/api/policies/") ||
+                         http.body.size() > net::HttpScreen::kSmallBodyBytesMax ||
+                         (route.has_dry_run && Query(http.query).Find("dry_run") != nullptr);
+  return is_costly ? Lane::kCostlyChange : Lane::kChange;
+}
+
 net::HttpResponse NoSuchVhost(const Request& request) {
   const bool creates = request.http.method == "PUT" || request.http.method == "POST";
   return creates ? NotFound("vhost_not_found") : NotFound();
@@ -136,12 +146,33 @@ Api::Api(Platform platform)
       logins_(&platform.reporter->context().broker, platform.log, platform.weakest_scheme),
       context_{platform.reporter->context(), logins_} {}
 
-net::HttpResponse Api::Answer(const net::HttpRequest& http) const {
+void Api::Receive(const net::HttpRequest& http, base::Callback<void(Reception)> done) const {
+  Reception reception{.share = {"address " + http.peer_address}};
+  const Route* const route = routes_.Find(http.path).Find(http.method);
+  if (route == nullptr) return done(std::move(reception));
+  reception.lane = LaneOf(*route, http);
+  reception.may_wait_for_backend = route->path.starts_with("/api/auth/oauth/");
+  const bool is_form = route->method == "POST" && route->path == "/api/login";
+  if (!is_form && (route->access == Access::kPublic || IsForged(cors_, http)))
+    return done(std::move(reception));
+  logins_.Begin(
+      http, is_form, [reception, done = std::move(done)](std::optional<Caller> login) mutable {
+        if (login && login->principal != nullptr) {
+          reception.share = {.owner = "user " + login->identity,
+                             .is_privileged = std::ranges::count(login->tags, "administrator") > 0};
+          reception.may_wait_for_backend = login->principal->check_interval().has_value();
+        }
+        reception.login = std::move(login);
+        done(std::move(reception));
+      });
+}
+
+net::HttpResponse Api::Answer(const net::HttpRequest& http, const Reception& reception) const {
   std::string methods;
   net::HttpResponse response = Dispatch(
-      http,
+      http, reception,
       [this](const Route& route, Request& request) {
-        net::HttpResponse served = ServeInTurn(route, request);
+        net::HttpResponse served = Serve(route, request);
         if (!request.is_dry_run) AuditRequest(route, request, served.status);
         return served;
       },
@@ -162,7 +193,7 @@ net::HttpAdmission Api::Admit(const net::HttpRequest& head) const {
     return Empty(204);
   };
   std::string methods;
-  net::HttpResponse refusal = Dispatch(head, admit, &methods);
+  net::HttpResponse refusal = Dispatch(head, Reception(), admit, &methods);
   if (admission) return *std::move(admission);
   return {.refusal = Finish(head, std::move(refusal), methods)};
 }
@@ -177,8 +208,8 @@ net::HttpResponse Api::Finish(const net::HttpRequest& http, net::HttpResponse re
 
 // Finds the route of a request, checks the login and the access, and calls `serve`. Sets `methods`
 // to the methods that the path supports.
-net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
-                                std::string* methods) const {
+net::HttpResponse Api::Dispatch(const net::HttpRequest& http, const Reception& reception,
+                                Serving serve, std::string* methods) const {
   if (std::find(kMethods.begin(), kMethods.end(), http.method) == kMethods.end()) return Empty(501);
   RouteTable::Match match = routes_.Find(http.path);
   if (match.routes.empty() || IsOfDisabledPlugin(context_.host, match.routes.front()->path))
@@ -189,6 +220,7 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
   if (route == nullptr) return WithAllow(405, *methods);
   if (match.is_malformed) return Empty(400);
   Request request{.http = http,
+                  .reception = &reception,
                   .peer = PeerOf(http),
                   .query = Query(http.query),
                   .arguments = std::move(match.arguments)};
@@ -211,29 +243,6 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
   return serve(*route, request);
 }
 
-// A change holds a thread while a backend decides about permissions. So that a silent backend
-// cannot occupy all threads, each of its users makes only a few changes at a time.
-net::HttpResponse Api::ServeInTurn(const Route& route, Request& request) const {
-  constexpr size_t kChangesMax = 10;  // Terraform makes as many.
-  constexpr absl::Duration kTurnTimeout = absl::Milliseconds(250);
-  const std::string& user = request.caller.user;
-  if (route.method == "GET" || request.caller.principal == nullptr || context_.FindUser(user).ok())
-    return Serve(route, request);
-  {
-    std::unique_lock lock(mutex_);
-    if (!base::WaitFor(change_ended_, lock, kTurnTimeout,
-                       [&] { return changing_users_.count(user) < kChangesMax; })) {
-      return RefuseRequest(503, "earlier requests of this user are still running; try again");
-    }
-    changing_users_.insert(user);
-  }
-  net::HttpResponse response = Serve(route, request);
-  const std::lock_guard lock(mutex_);
-  changing_users_.erase(changing_users_.find(user));
-  change_ended_.notify_all();
-  return response;
-}
-
 net::HttpResponse Api::Serve(const Route& route, Request& request) const {
   const std::string wrong_dry_run = ReadDryRun(route, &request);
   if (!wrong_dry_run.empty()) return BadRequest(wrong_dry_run);
@@ -250,15 +259,24 @@ net::HttpResponse Api::Serve(const Route& route, Request& request) const {
     const std::string why = context_.host.DescribeSecondCluster().why_superseded;
     if (!why.empty()) return Refused(absl::UnavailableError(why));
   }
+  if (!request.MayMonitor())
+    request.list_bytes_max = context_.broker.core().catalog().default_quota() / 10;
   operations::MissingNodes missing;
   Context context = context_;
   context.missing = &missing;
   context.note_missing = [&missing](const operations::MissingNodes& more) { missing.Add(more); };
   context.auditor = request.auditor.get();
+  const auto is_deleted = [this, user = request.caller.principal] {
+    return user != nullptr && user->IsDeleted(*context_.broker.topology());
+  };
+  context.is_cancelled = [&is_deleted, client = request.reception->replier] {
+    return (client != nullptr && !client->IsWanted()) || is_deleted();
+  };
   net::HttpResponse response = route.handler(context, request);
+  if (response.status >= 400 && is_deleted()) return NotAuthorised("The user was deleted");
   if (request.has_failed_check) return BackendFailed();  // The response would hide objects.
   NameMissingNodes(route, missing, &response);
-  response.user = request.caller.user;
+  response.user = request.reception->share.owner;
   if (route.method != "GET" && !request.is_dry_run) LogChange(request, response);
   return response;
 }
@@ -270,7 +288,12 @@ std::optional<net::HttpResponse> Api::LogIn(Request* request) const {
   const std::string_view authorization = request->http.headers.Get("authorization");
   if (authorization.empty()) return logins_.AskForLogin(Empty(401));
   const std::string_view token = ParseBearer(authorization);
-  if (!token.empty()) {
+  if (const std::optional<Caller>& checked = request->reception->login) {
+    request->caller = *checked;
+    // The user may have been changed or deleted while the request has waited.
+    if (checked->principal != nullptr)
+      request->caller.tags = checked->principal->Tags(*context_.broker.topology());
+  } else if (!token.empty()) {
     request->caller = logins_.CheckToken(token, request->peer);
   } else if (IsBasic(authorization)) {
     if (!logins_.accepts_basic()) return logins_.RefuseBasic();

@@ -1,13 +1,12 @@
 // Api: answers requests of RabbitMQ's management HTTP API.
 #pragma once
 
-#include <condition_variable>
-#include <mutex>
 #include <optional>
-#include <set>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 
+#include "base/callback.h"
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/broker.h"
@@ -37,10 +36,13 @@ class Api {
   };
   explicit Api(Platform platform);
 
-  net::HttpResponse Answer(const net::HttpRequest& http) const;
+  // Checks the login without blocking. Calls `done` once, on any thread, and does not use `http`
+  // from then on.
+  void Receive(const net::HttpRequest& http, base::Callback<void(Reception)> done) const;
+  // Waits for the login, unless `reception` has its result.
+  net::HttpResponse Answer(const net::HttpRequest& http, const Reception& reception = {}) const;
   // For net::HttpScreen. These do not block.
   absl::Duration DelayOf(const net::HttpRequest& http) const { return logins_.DelayOf(http); }
-  bool HasExternalUser(const net::HttpRequest& http) const { return logins_.HasExternalUser(http); }
   // Admits a large body only if the user may use the route, or if a backend must be asked first.
   net::HttpAdmission Admit(const net::HttpRequest& head) const;
 
@@ -53,22 +55,17 @@ class Api {
   std::optional<net::HttpResponse> LogIn(Request* request) const;
   std::optional<net::HttpResponse> CheckAccess(Access access, const Request& request) const;
   std::optional<net::HttpResponse> CheckVhost(const Request& request, bool sees_all) const;
-  net::HttpResponse ServeInTurn(const Route& route, Request& request) const;
   net::HttpResponse Serve(const Route& route, Request& request) const;
   net::HttpResponse Finish(const net::HttpRequest& http, net::HttpResponse response,
                            const std::string& methods) const;
   void LogChange(const Request& request, const net::HttpResponse& response) const;
 
   using Serving = absl::FunctionRef<net::HttpResponse(const Route&, Request&)>;
-  net::HttpResponse Dispatch(const net::HttpRequest& http, Serving serve,
-                             std::string* methods) const;
+  net::HttpResponse Dispatch(const net::HttpRequest& http, const Reception& reception,
+                             Serving serve, std::string* methods) const;
 
   const base::Logger log_;
   const CorsSettings cors_;
-  // Changes that may be waiting for an authentication backend, by user.
-  mutable std::mutex mutex_;
-  mutable std::condition_variable change_ended_;
-  mutable std::multiset<std::string> changing_users_;
   const LoginCheck logins_;
   const Context context_;
   const RouteTable routes_;

@@ -30,6 +30,11 @@ Each node answers for the whole cluster. This page is generated from the routes 
   `management.http.max_body_size`.
 - Routes that have a dry run accept `?dry_run=true`. They then change nothing, and return a
   [preview](operations.md#preview-a-change). Other routes answer 400 to this parameter.
+- Each user has a share of the threads: 16 changes and 4 reads at a time, or fewer while other users are busy. Of the
+  changes that take messages, set policies, are dry runs or have more than 64 KiB, 3 run at a time. Further requests wait
+  for up to 20 seconds; beyond 256, they get 503. Administrators have a reserve. Deleting a user ends its requests.
+- Without the tag `monitoring`, a list may take 4 % of the node's memory limit, and at least 6 MiB. A longer one gets 400.
+  The global parameters that policymakers set may take a third of that.
 - After many failed logins, requests from the same address wait up to two seconds.
 - While an alarm is active, only administrators can publish messages.
 - Browsers may only send changes from the web UI, and from the sites in `management.cors.allow_origins`.

@@ -21,6 +21,7 @@ namespace {
 constexpr int64_t kPageSizeDefault = 100;
 constexpr int64_t kPageSizeMax = 500;
 constexpr size_t kFilterBytesMax = 1024;
+constexpr size_t kSortKeyBytesMax = 1024;  // The rest of a value does not affect the order.
 
 using Order = std::vector<size_t>;  // Row numbers.
 
@@ -54,10 +55,10 @@ SortKey KeyOf(const json::value* value) {
   if (value->is_number()) return {.value = value->to_number<double>(), .rank = 0};
   if (value->is_string()) {
     const json::string& text = value->get_string();
-    return {.value = std::string(text.data(), text.size()), .rank = 3};
+    return {.value = std::string(text.data(), std::min(text.size(), kSortKeyBytesMax)), .rank = 3};
   }
   const bool is_simple = value->is_bool() || value->is_null();
-  return {.value = json::serialize(*value), .rank = is_simple ? 1 : 2};
+  return {.value = json::serialize(*value).substr(0, kSortKeyBytesMax), .rank = is_simple ? 1 : 2};
 }
 
 void Sort(const Request& request, const Rows& rows, Order* order) {
@@ -118,16 +119,24 @@ std::optional<Order> Filter(const Request& request, const Rows& rows) {
 
 // ---- Answers ------------------------------------------------------------------------------------
 
-std::string Serialize(const Request& request, const Rows& rows, Order::const_iterator begin,
-                      Order::const_iterator end) {
+// Returns nullopt if the list is too long.
+std::optional<std::string> Serialize(const Request& request, const Rows& rows,
+                                     Order::const_iterator begin, Order::const_iterator end) {
   const Columns columns = request.columns();
   std::string text = "[";
   for (auto row = begin; row != end; ++row) {
     if (row != begin) text += ',';
     text += json::serialize(columns.Select(rows.make(*row, columns)));
+    if (text.size() > request.list_bytes_max) return std::nullopt;
   }
   text += ']';
   return text;
+}
+
+net::HttpResponse ListTooLong(const Request& request) {
+  return BadRequest(absl::StrCat("the list has more than ", request.list_bytes_max,
+                                 " bytes; select less with `columns` or `page`, or use a user with "
+                                 "the tag monitoring"));
 }
 
 struct Page {
@@ -161,12 +170,13 @@ net::HttpResponse AnswerPage(const Request& request, const Rows& rows, const Pag
   Sort(request, rows, &*order);
   const int64_t from = std::min((page.number - 1) * page.size, length);
   const int64_t to = std::min(from + page.size, length);
-  return JsonText(
-      200, absl::StrCat(
-               "{\"filtered_count\":", length, ",\"item_count\":", to - from,
-               ",\"items\":", Serialize(request, rows, order->begin() + from, order->begin() + to),
-               ",\"page\":", page.number, ",\"page_count\":", (length + page.size - 1) / page.size,
-               ",\"page_size\":", page.size, ",\"total_count\":", rows.size, "}"));
+  const auto items = Serialize(request, rows, order->begin() + from, order->begin() + to);
+  if (!items) return ListTooLong(request);
+  return JsonText(200,
+                  absl::StrCat("{\"filtered_count\":", length, ",\"item_count\":", to - from,
+                               ",\"items\":", *items, ",\"page\":", page.number,
+                               ",\"page_count\":", (length + page.size - 1) / page.size,
+                               ",\"page_size\":", page.size, ",\"total_count\":", rows.size, "}"));
 }
 
 }  // namespace
@@ -182,7 +192,8 @@ net::HttpResponse AnswerList(const Request& request, const Rows& rows) {
   Order order(rows.size);
   std::iota(order.begin(), order.end(), size_t{0});
   Sort(request, rows, &order);
-  return JsonText(200, Serialize(request, rows, order.begin(), order.end()));
+  std::optional<std::string> text = Serialize(request, rows, order.begin(), order.end());
+  return text ? JsonText(200, *std::move(text)) : ListTooLong(request);
 }
 
 net::HttpResponse AnswerPages(const Request& request, const Rows& rows) {

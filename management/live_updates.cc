@@ -31,7 +31,6 @@ namespace {
 
 constexpr char kLivePath[] = "/api/live";
 constexpr size_t kStreamsMax = 200;
-constexpr size_t kStreamsOfUserMax = 100;
 constexpr size_t kWatchesMax = 16;        // In one stream.
 constexpr size_t kRunningOfUserMax = 32;  // Requests, so that other users get their turn.
 constexpr absl::Duration kLoginCheckInterval = absl::Seconds(2);
@@ -262,7 +261,7 @@ class LiveUpdates::Hub {
   bool HasRoomFor(const std::string& user) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const auto of_user = std::count_if(streams_.begin(), streams_.end(),
                                        [&](const auto& stream) { return stream->user() == user; });
-    return streams_.size() < kStreamsMax && static_cast<size_t>(of_user) < kStreamsOfUserMax;
+    return streams_.size() + static_cast<size_t>(of_user) < kStreamsMax;  // As in base::FairQueue.
   }
 
   const base::Clock& clock_;
@@ -286,6 +285,7 @@ class LiveUpdates::Opener final : public net::HttpReplier {
     return client_->ReplyInParts(std::move(head));
   }
   bool IsWanted() const override { return client_->IsWanted(); }
+  void ChargeTo(const std::string& user) override { client_->ChargeTo(user); }
 
  private:
   const std::shared_ptr<Hub> hub_;

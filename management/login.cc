@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 
 #include "base/text.h"
-#include "broker/access/catalog_backend.h"
 #include "broker/events/audit.h"
 #include "management/http/reply.h"
 #include "management/http/url.h"
@@ -26,6 +25,16 @@ bool HasToken(const net::HttpRequest& request) {
 
 std::optional<amqp::Credentials> FormOf(const net::HttpRequest& request) {
   return absl::StrContains(request.path, "/login") ? ParseLoginForm(request.body) : std::nullopt;
+}
+
+broker::Credentials PasswordCredentials(const amqp::Credentials& given) {
+  return {.user = given.username, .secret = given.password, .is_for_http = true};
+}
+
+broker::Credentials TokenCredentials(std::string_view token) {
+  return {.kind = broker::Credentials::Kind::kToken,
+          .secret = base::Secret(std::string(token)),
+          .is_for_http = true};
 }
 
 }  // namespace
@@ -82,29 +91,28 @@ absl::Duration LoginCheck::DelayOf(const net::HttpRequest& request) const {
        delay_of(HasToken(request) ? std::optional(amqp::Credentials()) : std::nullopt)});
 }
 
-bool LoginCheck::HasExternalUser(const net::HttpRequest& request) const {
-  const auto is_external = [&](const std::optional<amqp::Credentials>& given) {
-    if (!given) return false;
-    bool is_refused = true;  // The catalog answers at once.
-    broker::MakeCatalogBackend([this] { return broker_.topology(); })
-        ->LogIn({.user = given->username, .secret = given->password}, {},
-                [&](const broker::Login& login) { is_refused = login.principal == nullptr; });
-    return is_refused;
-  };
-  return HasToken(request) || is_external(ParseBasic(request.headers.Get("authorization"))) ||
-         is_external(FormOf(request));
+void LoginCheck::Begin(const net::HttpRequest& request, bool is_form,
+                       base::Callback<void(std::optional<Caller>)> done) const {
+  const std::string_view authorization = is_form ? "" : request.headers.Get("authorization");
+  const std::string_view token = ParseBearer(authorization);
+  const std::optional<amqp::Credentials> given =
+      is_form ? ParseLoginForm(request.body) : ParseBasic(authorization);
+  if (token.empty() && (!given || !accepts_basic())) return done(std::nullopt);
+  const broker::Credentials credentials =
+      given ? PasswordCredentials(*given) : TokenCredentials(token);
+  const broker::Peer peer = PeerOf(request);
+  broker_.core().shared().authenticator->LogIn(
+      credentials, peer,
+      [check = *this, user = credentials.user, peer, done = std::move(done)](
+          const broker::Login& login) mutable { done(check.OnLogin(login, user, peer)); });
 }
 
 Caller LoginCheck::Check(const amqp::Credentials& credentials, const broker::Peer& peer) const {
-  return LogIn({.user = credentials.username, .secret = credentials.password, .is_for_http = true},
-               peer);
+  return LogIn(PasswordCredentials(credentials), peer);
 }
 
 Caller LoginCheck::CheckToken(std::string_view token, const broker::Peer& peer) const {
-  return LogIn({.kind = broker::Credentials::Kind::kToken,
-                .secret = base::Secret(std::string(token)),
-                .is_for_http = true},
-               peer);
+  return LogIn(TokenCredentials(token), peer);
 }
 
 bool LoginCheck::AnswersAtOnce(const net::HttpRequest& request) const {
@@ -115,7 +123,7 @@ bool LoginCheck::AnswersAtOnce(const net::HttpRequest& request) const {
   broker::SharedState& shared = broker_.core().shared();
   const auto is_answered = std::make_shared<bool>(false);
   shared.authenticator->LogIn(
-      {.user = given->username, .secret = given->password, .is_for_http = true}, PeerOf(request),
+      PasswordCredentials(*given), PeerOf(request),
       [&shared, is_answered, thread = std::this_thread::get_id(), address = request.peer_address,
        user = given->username](const broker::Login& login) {
         if (std::this_thread::get_id() == thread) {
@@ -128,21 +136,25 @@ bool LoginCheck::AnswersAtOnce(const net::HttpRequest& request) const {
 }
 
 Caller LoginCheck::LogIn(const broker::Credentials& credentials, const broker::Peer& peer) const {
-  const broker::Login login = broker_.LogIn(credentials, peer);
+  return OnLogin(broker_.LogIn(credentials, peer), credentials.user, peer);
+}
+
+Caller LoginCheck::OnLogin(const broker::Login& login, const std::string& user,
+                           const broker::Peer& peer) const {
   if (login.principal != nullptr) {
-    ++accepted_;
+    ++counters_->accepted;
     return {.principal = login.principal,
             .user = login.principal->name(),
             .identity = login.principal->identity().ToText(),
             .tags = login.principal->Tags(*broker_.topology())};
   }
-  OnRefusal(login, credentials.user, peer);
+  OnRefusal(login, user, peer);
   return {.is_undecided = login.is_error};
 }
 
 void LoginCheck::OnRefusal(const broker::Login& login, const std::string& user,
                            const broker::Peer& peer) const {
-  ++refused_;
+  ++counters_->refused;
   broker::SharedState& shared = broker_.core().shared();
   // A password may be a guess even if one backend has failed, because others have checked it.
   if (!login.is_error || !user.empty()) {

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 
 #include "amqp/sasl.h"
+#include "base/callback.h"
 #include "base/logging.h"
 #include "broker/broker.h"
 #include "management/request.h"
@@ -46,8 +47,11 @@ class LoginCheck {
   // Returns false if the login of the request, or its permissions, would have to be waited for.
   // Does not block.
   bool AnswersAtOnce(const net::HttpRequest& request) const;
-  // Returns whether the request has a token, or a password that the catalog does not accept.
-  bool HasExternalUser(const net::HttpRequest& request) const;
+  // Like Check() and CheckToken(), but does not block. `is_form`: the credentials are in the body.
+  // Calls `done` once, on any thread, possibly after this object was destroyed. Passes nullopt if
+  // the request has no credentials that can be checked.
+  void Begin(const net::HttpRequest& request, bool is_form,
+             base::Callback<void(std::optional<Caller>)> done) const;
   // Logs and counts a refusal. It delays later logins, unless a backend has failed.
   void OnRefusal(const broker::Login& login, const std::string& user,
                  const broker::Peer& peer) const;
@@ -59,7 +63,7 @@ class LoginCheck {
   net::HttpResponse Refuse(const Caller& caller, Scheme scheme) const;
   net::HttpResponse RefuseBasic() const;
   // The number of requests that are waiting for an OAuth provider.
-  std::atomic<int>& provider_calls() const { return provider_calls_; }
+  std::atomic<int>& provider_calls() const { return counters_->provider_calls; }
 
   // Returns how long the request must wait because of failed logins; see broker::LoginThrottle.
   absl::Duration DelayOf(const net::HttpRequest& request) const;
@@ -68,17 +72,23 @@ class LoginCheck {
     uint64_t accepted = 0;
     uint64_t refused = 0;
   };
-  Counts counts() const { return {.accepted = accepted_, .refused = refused_}; }
+  Counts counts() const { return {.accepted = counters_->accepted, .refused = counters_->refused}; }
 
  private:
+  struct Counters {
+    std::atomic<int> provider_calls = 0;
+    std::atomic<uint64_t> accepted = 0;
+    std::atomic<uint64_t> refused = 0;
+  };
   Caller LogIn(const broker::Credentials& credentials, const broker::Peer& peer) const;
+  // Counts and logs the result of a login as `user`.
+  Caller OnLogin(const broker::Login& login, const std::string& user,
+                 const broker::Peer& peer) const;
 
   broker::Broker& broker_;
   const base::Logger log_;
   const Scheme weakest_;
-  mutable std::atomic<int> provider_calls_ = 0;
-  mutable std::atomic<uint64_t> accepted_ = 0;
-  mutable std::atomic<uint64_t> refused_ = 0;
+  const std::shared_ptr<Counters> counters_ = std::make_shared<Counters>();  // Shared by copies.
 };
 
 }  // namespace warren::management

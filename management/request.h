@@ -1,12 +1,16 @@
 // Request: a request with its authenticated user.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/fair_queue.h"
 #include "broker/access/principal.h"
 #include "broker/ports/peer.h"
 #include "management/http/columns.h"
@@ -30,16 +34,37 @@ struct Caller {
   bool is_undecided = false;  // The login has failed because a backend has.
 };
 
+// The kinds of requests that have threads of their own.
+enum class Lane : uint8_t {
+  kRead,
+  kChange,        // May wait 30 seconds for a queue or a catalog without a majority.
+  kCostlyChange,  // May need megabytes, or seconds of work.
+  kHealthCheck,
+  kWatch,  // Repeated by LiveUpdates.
+};
+inline constexpr size_t kLanes = 5;
+
+// The facts about a request that are known before it gets a thread.
+struct Reception {
+  std::optional<Caller> login = {};  // The result for its credentials, if they were checked.
+  base::Share share = {};
+  Lane lane = Lane::kRead;
+  bool may_wait_for_backend = false;
+  const net::HttpReplier* replier = nullptr;  // Tells whether the client still waits. May be null.
+};
+
 struct Request {
   const net::HttpRequest& http;
-  Caller caller{};      // Has no principal if the route needs no login.
-  broker::Peer peer{};  // The client's address.
+  const Reception* reception = nullptr;  // Never null.
+  Caller caller{};                       // Has no principal if the route needs no login.
+  broker::Peer peer{};                   // The client's address.
   Query query{};
   reports::SampleRanges sample_ranges{};
   // The path's arguments by name.
   std::vector<std::pair<std::string_view, std::string>> arguments{};
   std::shared_ptr<broker::Auditor> auditor{};  // Null without a login.
   mutable bool has_failed_check = false;       // A backend could not decide about a permission.
+  size_t list_bytes_max = SIZE_MAX;            // A longer list is refused.
   bool is_dry_run = false;  // The handler must change nothing, and answer with a preview.
 
   // Sets sample_ranges from pairs of parameters, such as lengths_age and lengths_incr. Ignores

@@ -47,19 +47,20 @@ RouteTable::RouteTable() {
         AddDeadLetterRoutes, AddSearchRoutes,     AddStandbyRoutes}) {
     add(&routes_);
   }
+  for (const Route& route : routes_) patterns_.push_back(SplitPath(route.path));
 }
 
 RouteTable::Match RouteTable::Find(std::string_view path) const {
   Match match;
   const std::vector<std::string_view> segments = SplitPath(path);
-  const auto first = std::find_if(routes_.begin(), routes_.end(), [&](const Route& route) {
-    return Matches(SplitPath(route.path), segments);
-  });
-  if (first == routes_.end()) return match;
+  const auto first = std::find_if(patterns_.begin(), patterns_.end(),
+                                  [&](const auto& each) { return Matches(each, segments); });
+  if (first == patterns_.end()) return match;
+  const std::string_view found = routes_[static_cast<size_t>(first - patterns_.begin())].path;
   for (const Route& route : routes_) {
-    if (route.path == first->path) match.routes.push_back(&route);
+    if (route.path == found) match.routes.push_back(&route);
   }
-  const std::vector<std::string_view> pattern = SplitPath(first->path);
+  const std::vector<std::string_view>& pattern = *first;
   for (size_t i = 0; i < segments.size(); ++i) {
     if (!IsArgument(pattern[i])) continue;
     std::optional<std::string> value = base::DecodePercent(segments[i]);

@@ -65,6 +65,7 @@ class RouteTable {
 
  private:
   std::vector<Route> routes_;
+  std::vector<std::vector<std::string_view>> patterns_;  // The segments of each route's path.
 };
 
 // Returns whether the user has permissions in the vhost, or may monitor all vhosts.

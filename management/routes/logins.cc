@@ -49,7 +49,8 @@ HttpResponse LogInWithForm(const Context& context, const Request& request) {
   const std::optional<amqp::Credentials> form = ParseLoginForm(request.http.body);
   if (!form) return BadRequest("the form is too long");
   if (!context.logins.accepts_basic()) return context.logins.RefuseBasic();
-  const Caller login = context.logins.Check(*form, request.peer);
+  const std::optional<Caller>& checked = request.reception->login;
+  const Caller login = checked ? *checked : context.logins.Check(*form, request.peer);
   if (login.principal == nullptr) return context.logins.Refuse(login, Scheme::kBasic);
   const std::string token =
       absl::Base64Escape(absl::StrCat(form->username, ":", form->password.Reveal()));

@@ -238,7 +238,8 @@ HttpResponse GetMessages(const Context& context, const Request& request) {
   // The messages are settled at the end. Otherwise the loop would get the requeued messages again.
   std::vector<uint64_t> tags;
   while (!refusal && (get.count < 0 || static_cast<int64_t>(tags.size()) < get.count) &&
-         messages.bytes() < kAnswerBytesMax && context.clock.Now() < until) {
+         messages.bytes() < kAnswerBytesMax && context.clock.Now() < until &&
+         !context.is_cancelled()) {
     std::optional<broker::LocalClient::Received> message;
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;
@@ -246,6 +247,8 @@ HttpResponse GetMessages(const Context& context, const Request& request) {
     messages.Add(Describe(*message, get.as_base64, get.shown_max));
   }
   if (refusal) return RefusedWithCode(*refusal);
+  // The messages return to the queue.
+  if (context.is_cancelled()) return RefuseRequest(503, "the request was cancelled");
   for (const uint64_t tag : tags) Settle(&client, tag, *get.mode);
   client.Close();
   return std::move(messages).ToResponse();
@@ -273,7 +276,7 @@ HttpResponse MoveMessages(const Context& context, const Request& request) {
   const base::MonotonicTime until = context.clock.Now() + kMessagesTimeout;
   int64_t moved = 0;
   uint64_t left = 0;
-  while (!refusal && moved < count && context.clock.Now() < until) {
+  while (!refusal && moved < count && context.clock.Now() < until && !context.is_cancelled()) {
     std::optional<broker::LocalClient::Received> message;
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;

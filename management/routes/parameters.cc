@@ -178,6 +178,23 @@ bool MayChangeGlobal(const Request& request, std::string_view name) {
   return !is_own || request.IsAdministrator();
 }
 
+// Global parameters belong to no vhost, so all policymakers share one limit.
+absl::Status CheckRoomForGlobal(const Context& context, const Request& request,
+                                const cluster::GlobalParameter& wanted) {
+  constexpr size_t kRecordBytes = 512;
+  const uint64_t bytes_max = context.broker.core().catalog().default_quota() / 32;
+  uint64_t bytes = kRecordBytes + wanted.value_json.size();
+  for (const auto& each : GlobalParameters(context, request)) {
+    if (each->name != wanted.name) bytes += kRecordBytes + each->value_json.size();
+    if (each->name == wanted.name && each->value_json.size() >= wanted.value_json.size())
+      return absl::OkStatus();
+  }
+  if (bytes <= bytes_max || request.IsAdministrator()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the global parameters would have more than ", bytes_max,
+                   " bytes; delete some, or let an administrator set this one"));
+}
+
 HttpResponse PutGlobalParameter(const Context& context, const Request& request) {
   const std::string& name = request.Argument("name");
   if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
@@ -185,8 +202,9 @@ HttpResponse PutGlobalParameter(const Context& context, const Request& request) 
   const json::value* const value = body.Require("value");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = !FindGlobal(context, request);
-  const absl::Status status = context.Submit(
-      cluster::PutGlobalParameter{{.name = name, .value_json = json::serialize(*value)}});
+  cluster::PutGlobalParameter put{{.name = name, .value_json = json::serialize(*value)}};
+  absl::Status status = CheckRoomForGlobal(context, request, put.parameter);
+  if (status.ok()) status = context.Submit(std::move(put));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 

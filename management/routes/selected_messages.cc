@@ -109,8 +109,9 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
   int64_t done = 0;
   size_t taken_bytes = 0;
   std::string why_not;
-  for (int taken = 0; !refusal && !asked.selected.empty() && taken < kTakenMax &&
-                      taken_bytes < kTakenBytesMax && context.clock.Now() < until;
+  for (int taken = 0;
+       !refusal && !asked.selected.empty() && taken < kTakenMax && taken_bytes < kTakenBytesMax &&
+       context.clock.Now() < until && !context.is_cancelled();
        ++taken) {
     std::optional<broker::LocalClient::Received> message;
     refusal = client.Get(queue, &message);

@@ -12,7 +12,7 @@ warren_library(
     websocket.cc
   APART http_parser.cc
   DEPS
-    warren::base warren::net absl::status absl::statusor absl::strings absl::synchronization absl::time
+    warren::base warren::net absl::any_invocable absl::status absl::statusor absl::strings absl::synchronization absl::time
     Boost::headers)
 
 warren_test(

@@ -1,6 +1,7 @@
 #include "net/http/blocking_handler.h"
 
 #include <algorithm>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -8,13 +9,13 @@
 
 namespace warren::net {
 
-BlockingHttpHandler::BlockingHttpHandler(const base::Clock* clock, size_t threads_max,
-                                         size_t waiting_max, Answer answer, HttpRefusal refuse)
+BlockingHttpHandler::BlockingHttpHandler(const base::Clock* clock, Limits limits, Answer answer,
+                                         HttpRefusal refuse)
     : clock_(*clock),
-      threads_max_(threads_max),
-      waiting_max_(waiting_max),
+      threads_max_(limits.running_max),
       answer_(std::move(answer)),
-      refuse_(std::move(refuse)) {}
+      refuse_(std::move(refuse)),
+      jobs_(limits) {}
 
 BlockingHttpHandler::~BlockingHttpHandler() {
   {
@@ -22,23 +23,29 @@ BlockingHttpHandler::~BlockingHttpHandler() {
     stops_ = true;
   }
   for (std::thread& thread : threads_) thread.join();
-  for (const Job& job : jobs_) job.replier->Reply(refuse_(503, "the server is stopping"));
+  jobs_.EraseIf([this](const Job& job) {
+    job.replier->Reply(refuse_(503, "the server is stopping"));
+    return true;
+  });
 }
 
 void BlockingHttpHandler::Handle(HttpRequest request, std::unique_ptr<HttpReplier> replier) {
+  Run({.is_privileged = true}, std::move(replier),
+      [this, request = std::move(request)] { return answer_(request); });
+}
+
+void BlockingHttpHandler::Run(const base::Share& share, std::unique_ptr<HttpReplier> replier,
+                              absl::AnyInvocable<HttpResponse()> answer) {
+  replier->ChargeTo(share.owner);
   {
     const absl::MutexLock lock(&mutex_);
-    std::erase_if(jobs_, [](const Job& job) { return !job.replier->IsWanted(); });
-    if (jobs_.size() < waiting_max_) {
-      jobs_.push_back(
-          {.request = std::move(request), .replier = std::move(replier), .since = clock_.Now()});
-      const bool is_needed = threads_.size() < std::min(running_jobs_ + jobs_.size(), threads_max_);
-      if (stops_ || !is_needed || TryAddThread() || !threads_.empty()) return;
-      replier = std::move(jobs_.back().replier);
-      jobs_.pop_back();
+    jobs_.EraseIf([](const Job& job) { return !job.replier->IsWanted(); });
+    const bool is_needed = threads_.size() < std::min(jobs_.size() + 1, threads_max_);
+    if (jobs_.HasRoom(share) && (stops_ || !is_needed || TryAddThread() || !threads_.empty())) {
+      return jobs_.Push(share, {share, std::move(replier), std::move(answer), clock_.Now()});
     }
   }
-  replier->Reply(refuse_(503, "too many requests are waiting"));
+  replier->Reply(refuse_(503, "too many requests are waiting; send fewer at a time"));
 }
 
 bool BlockingHttpHandler::TryAddThread() {
@@ -52,21 +59,20 @@ bool BlockingHttpHandler::TryAddThread() {
 
 void BlockingHttpHandler::Work() {
   base::NameThisThread("http worker");
-  for (bool has_worked = false;; has_worked = true) {
-    Job job;
+  for (std::optional<base::Share> finished;;) {
+    std::optional<Job> job;
     {
       const absl::MutexLock lock(&mutex_);
-      if (has_worked) --running_jobs_;
+      if (finished) jobs_.Finish(*finished);
       mutex_.Await(absl::Condition(this, &BlockingHttpHandler::HasWork));
-      if (stops_) return;
-      job = std::move(jobs_.front());
-      jobs_.pop_front();
-      ++running_jobs_;
+      if (!stops_) job = jobs_.Take();
     }
-    if (!job.replier->IsWanted()) continue;
-    const bool is_late = clock_.Now() - job.since >= kWaitMax;
-    job.replier->Reply(is_late ? refuse_(503, "too many slow requests are running")
-                               : answer_(job.request));
+    if (!job) return;
+    finished = job->share;
+    if (!job->replier->IsWanted()) continue;
+    const bool is_late = clock_.Now() - job->since >= kWaitMax;
+    job->replier->Reply(is_late ? refuse_(503, "too many slow requests are running")
+                                : job->answer());
   }
 }
 

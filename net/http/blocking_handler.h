@@ -2,60 +2,65 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 
 #include "base/clock.h"
+#include "base/fair_queue.h"
 #include "net/http/http_handler.h"
 
 namespace warren::net {
 
-// `answer` may block. Requests wait in order for a thread; if too many are waiting, new ones get
-// status 503. Waiting requests are dropped if their clients no longer want a response. A request
-// that has waited for kWaitMax gets status 503, too: the server's timeout could expire while it is
-// being executed, and the client would not receive the result.
+// `answer` may block. Requests wait for a thread in a base::FairQueue; if a share has too many, new
+// ones get status 503. Waiting requests are dropped if their clients no longer want a response. A
+// request that has waited for kWaitMax gets status 503, too: the server's timeout could expire
+// while it is being executed, and the client would not receive the result.
 //
 // Thread safety: any thread.
 class BlockingHttpHandler final : public HttpHandler {
+  struct Job {
+    base::Share share;
+    std::unique_ptr<HttpReplier> replier;
+    absl::AnyInvocable<HttpResponse()> answer;
+    base::MonotonicTime since;
+  };
+
  public:
+  using Limits = base::FairQueue<Job>::Limits;  // Each place is a thread.
   using Answer = std::function<HttpResponse(const HttpRequest&)>;
   static constexpr absl::Duration kWaitMax = absl::Seconds(20);
 
-  BlockingHttpHandler(const base::Clock* clock, size_t threads_max, size_t waiting_max,
-                      Answer answer, HttpRefusal refuse = RefuseWithText);
+  BlockingHttpHandler(const base::Clock* clock, Limits limits, Answer answer,
+                      HttpRefusal refuse = RefuseWithText);
   // Waits for running requests. Waiting requests get status 503.
   ~BlockingHttpHandler() override;
   BlockingHttpHandler(const BlockingHttpHandler&) = delete;
   BlockingHttpHandler& operator=(const BlockingHttpHandler&) = delete;
 
+  // Uses the constructor's `answer`. All these requests have one privileged share.
   void Handle(HttpRequest request, std::unique_ptr<HttpReplier> replier) override;
+  void Run(const base::Share& share, std::unique_ptr<HttpReplier> replier,
+           absl::AnyInvocable<HttpResponse()> answer);
 
  private:
-  struct Job {
-    HttpRequest request;
-    std::unique_ptr<HttpReplier> replier;
-    base::MonotonicTime since;
-  };
   bool TryAddThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Work();
-  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || !jobs_.empty(); }
+  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || jobs_.CanTake(); }
 
   const base::Clock& clock_;
   const size_t threads_max_;
-  const size_t waiting_max_;
   const Answer answer_;
   const HttpRefusal refuse_;
   absl::Mutex mutex_;
-  std::deque<Job> jobs_ ABSL_GUARDED_BY(mutex_);
+  base::FairQueue<Job> jobs_ ABSL_GUARDED_BY(mutex_);
   bool stops_ ABSL_GUARDED_BY(mutex_) = false;
-  size_t running_jobs_ ABSL_GUARDED_BY(mutex_) = 0;
   std::vector<std::thread> threads_;  // Grows under mutex_ when all threads are busy.
 };
 

@@ -45,11 +45,12 @@ TEST(BlockingHttpHandlerTest, RequestsWaitForAThreadUpToALimit) {
   Outcome second;
   Outcome third;
   {
-    BlockingHttpHandler handler(&clock, 1, 1, [&](const HttpRequest& request) -> HttpResponse {
-      if (!has_begun.HasBeenNotified()) has_begun.Notify();
-      may_end.WaitForNotification();
-      return {.status = 200, .headers = {}, .body = request.path};
-    });
+    BlockingHttpHandler handler(&clock, {.running_max = 1, .waiting_max = 1},
+                                [&](const HttpRequest& request) -> HttpResponse {
+                                  if (!has_begun.HasBeenNotified()) has_begun.Notify();
+                                  may_end.WaitForNotification();
+                                  return {.status = 200, .headers = {}, .body = request.path};
+                                });
     handler.Handle(RequestFor("/1"), std::make_unique<TestReplier>(&first));
     has_begun.WaitForNotification();
     handler.Handle(RequestFor("/2"), std::make_unique<TestReplier>(&second));
@@ -69,12 +70,13 @@ TEST(BlockingHttpHandlerTest, RequestsThatWaitedTooLongAreNotExecuted) {
   absl::Notification may_end;
   Outcome slow;
   Outcome late;
-  BlockingHttpHandler handler(&clock, 1, 1, [&](const HttpRequest& request) -> HttpResponse {
-    EXPECT_EQ(request.path, "/slow");
-    has_begun.Notify();
-    may_end.WaitForNotification();
-    return {};
-  });
+  BlockingHttpHandler handler(&clock, {.running_max = 1, .waiting_max = 1},
+                              [&](const HttpRequest& request) -> HttpResponse {
+                                EXPECT_EQ(request.path, "/slow");
+                                has_begun.Notify();
+                                may_end.WaitForNotification();
+                                return {};
+                              });
   handler.Handle(RequestFor("/slow"), std::make_unique<TestReplier>(&slow));
   has_begun.WaitForNotification();
   handler.Handle(RequestFor("/late"), std::make_unique<TestReplier>(&late));
@@ -89,7 +91,7 @@ TEST(BlockingHttpHandlerTest, RequestsOfLostClientsDoNotWait) {
   const base::ManualClock clock;
   Outcome lost;
   Outcome next;
-  BlockingHttpHandler handler(&clock, 0, 1, nullptr);
+  BlockingHttpHandler handler(&clock, {.running_max = 0, .waiting_max = 1}, nullptr);
   handler.Handle(RequestFor("/1"), std::make_unique<TestReplier>(&lost));
   lost.is_wanted = false;
   handler.Handle(RequestFor("/2"), std::make_unique<TestReplier>(&next));
@@ -100,7 +102,7 @@ TEST(BlockingHttpHandlerTest, DestructorAnswersWaitingRequests) {
   const base::ManualClock clock;
   Outcome outcome;
   {
-    BlockingHttpHandler handler(&clock, 0, 1, nullptr);
+    BlockingHttpHandler handler(&clock, {.running_max = 0, .waiting_max = 1}, nullptr);
     handler.Handle(RequestFor("/"), std::make_unique<TestReplier>(&outcome));
   }
   EXPECT_EQ(outcome.response.status, 503);

@@ -141,6 +141,7 @@ void HttpConversation::CountBody(size_t bytes) {
 void HttpConversation::HandleRequest() {
   HttpRequest request = std::move(parser_->request());
   may_be_repeated_ = request.method == "GET";
+  user_.clear();
   exchange_ = std::make_shared<HttpExchange>();
   exchange_->conversation = this;
   exchange_->tasks = shared_.tasks;

@@ -60,6 +60,8 @@ class HttpConversation final : public Conversation {
   void BeginReply(const HttpResponse& head);
   void AddPart(std::string part);
   void EndReply();
+  const std::string& user() const { return user_; }
+  void set_user(const std::string& user) { user_ = user; }
 
   Taken OnBytes(const base::Bytes& bytes) override;
   void TakeOutput(base::BytesChain* out, size_t bytes_max) override;
@@ -133,7 +135,7 @@ class HttpConversation final : public Conversation {
   // The output since nothing was unsent for the last time. Its memory is freed in large pieces.
   size_t held_bytes_ = 0;
   base::MonotonicTime held_since_;
-  std::string user_;              // Of the response.
+  std::string user_;              // Of the latest request. Empty: unknown.
   bool may_be_repeated_ = false;  // The request is a GET.
 };
 

@@ -79,6 +79,10 @@ class Replier final : public HttpReplier {
   }
 
   bool IsWanted() const override { return !exchange_->is_over; }
+  void ChargeTo(const std::string& user) override {
+    PostToConversation(exchange_,
+                       [user](HttpConversation* conversation) { conversation->set_user(user); });
+  }
 
  private:
   const std::shared_ptr<HttpExchange> exchange_;

@@ -94,6 +94,8 @@ class HttpReplier {
   // Returns false if the client has disconnected or received a timeout error, so that the handler
   // can stop.
   virtual bool IsWanted() const { return true; }
+  // Names the user of the request before its response; see HttpLimits::connections_max.
+  virtual void ChargeTo(const std::string& /*user*/) {}
 };
 
 class HttpHandler {

@@ -10,7 +10,7 @@ namespace warren::net {
 
 struct HttpLimits {
   // Open connections. If there are more, a new connection replaces the one that was idle for the
-  // longest time.
+  // longest time. While few are idle, it replaces the newest one of a user who has more busy ones.
   uint32_t connections_max = 64;
   // The request line and header fields; larger ones get status 414 or 431.
   size_t header_bytes_max = size_t{16} << 10;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <string_view>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -18,6 +20,21 @@ SocketSettings SocketSettingsOf(const HttpLimits& limits) {
   sockets.half_open_per_address_max = limits.connections_max;  // Applies only to TLS.
   sockets.linger = false;  // Clients still receive the written output when a connection is closed.
   return sockets;
+}
+
+// Returns the connection that a new one replaces. If one user could make all connections busy, a
+// new connection would be the only idle one, and be replaced before its request has arrived.
+HttpConversation* ConnectionToReplace(const HttpShared& shared) {
+  HttpConversation* chosen = (shared.idle.empty() ? shared.busy : shared.idle).front();
+  if (shared.idle.size() >= shared.limits.connections_max / 4) return chosen;
+  std::map<std::string_view, size_t> busy;  // By user.
+  size_t most = shared.idle.size() + 1;
+  for (HttpConversation* const each : shared.busy) {
+    if (each->user().empty() || ++busy[each->user()] < most) continue;
+    most = busy[each->user()];
+    chosen = each;
+  }
+  return chosen;
 }
 
 }  // namespace
@@ -64,9 +81,7 @@ class HttpServer::Impl final : public ConversationFactory {
 
   std::unique_ptr<Conversation> Begin(const Peer& peer, ConversationPort* port) override {
     const size_t open = shared_.idle.size() + shared_.busy.size();
-    if (open >= settings_.limits.connections_max) {
-      (shared_.idle.empty() ? shared_.busy : shared_.idle).front()->Abort();
-    }
+    if (open >= settings_.limits.connections_max) ConnectionToReplace(shared_)->Abort();
     return std::make_unique<HttpConversation>(&shared_, peer, port);
   }
 

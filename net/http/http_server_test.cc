@@ -186,6 +186,29 @@ TEST_F(HttpServerTest, LimitClosesTheLongestIdleConnection) {
   EXPECT_EQ(busy.Receive(8), "HTTP/1.1");
 }
 
+TEST_F(HttpServerTest, LimitClosesABusyConnectionOfTheUserWhoHasMost) {
+  HttpLimits limits;
+  limits.connections_max = 8;
+  Start(limits);
+  std::vector<std::unique_ptr<TestClient>> busy;
+  std::vector<std::unique_ptr<HttpReplier>> repliers;
+  for (size_t count = 1; count <= 7; ++count) {
+    busy.push_back(std::make_unique<TestClient>(port()));
+    ASSERT_TRUE(busy.back()->Send(Get("/late")));
+    repliers.push_back(AwaitLate(count));
+    repliers.back()->ChargeTo(count == 1 ? "ann" : "eve");
+  }
+  TestClient idle(port());
+  ASSERT_TRUE(idle.Send(Get("/late")));
+  AwaitLate(8)->Reply({});  // The server handles it after ChargeTo().
+  EXPECT_EQ(idle.Receive(8), "HTTP/1.1");
+  TestClient next(port());
+  ASSERT_TRUE(next.Send(Get("/a")));
+  EXPECT_EQ(next.Receive(8), "HTTP/1.1");
+  EXPECT_TRUE(repliers.front()->IsWanted());
+  EXPECT_FALSE(repliers.back()->IsWanted());
+}
+
 TEST_F(HttpServerTest, LimitClosesConnectionsThatDoNotRead) {
   HttpLimits limits;
   limits.connections_max = 1;

@@ -63,14 +63,17 @@ absl::Status ManagementServer::Open() {
     return absl::OkStatus();
   }
   server_ = *std::move(opened);
-  const auto answer = [this](const net::HttpRequest& request) {
+  const auto answer = [this](const net::HttpRequest& request,
+                             const management::Reception& reception) {
     auto file = management::AnswerFile(management::UiFiles(), request);
-    return file ? *std::move(file) : api_.Answer(request);
+    return file ? *std::move(file) : api_.Answer(request, reception);
   };
-  pools_ = std::make_unique<management::RequestPools>(management::RequestPools::Platform{
-      .clock = clock_, .answer = answer, .has_external_user = [this](const auto& request) {
-        return api_.HasExternalUser(request);
-      }});
+  const auto receive = [this](const net::HttpRequest& request,
+                              base::Callback<void(management::Reception)> done) {
+    api_.Receive(request, std::move(done));
+  };
+  pools_ = std::make_unique<management::RequestPools>(
+      management::RequestPools::Platform{.clock = clock_, .receive = receive, .answer = answer});
   live_ = std::make_unique<management::LiveUpdates>(pools_.get(), pools_->watches(), clock_);
   live_->Start();
   prefix_ =

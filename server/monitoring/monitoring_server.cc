@@ -64,7 +64,7 @@ MonitoringServer::MonitoringServer(const HttpSettings& settings, size_t waiting_
     : metrics_path_(settings.metrics_path),
       node_(std::move(node)),
       metrics_(std::make_unique<net::BlockingHttpHandler>(
-          clock, 1, waiting_max,
+          clock, net::BlockingHttpHandler::Limits{.running_max = 1, .waiting_max = waiting_max},
           [this](const net::HttpRequest& request) { return MetricsPage(request); })) {}
 
 absl::Status MonitoringServer::ReloadTls(const net::TlsSettings& settings) {
