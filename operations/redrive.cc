@@ -55,18 +55,23 @@ struct Letter {
 };
 
 // Restores the exchange and the routing key: consumers rely on them, and so does the next death.
+// If a client has written x-death, they could be forged; the copy then uses the default exchange.
 // The copy has no id for deduplication, because the queue may remember it.
 BatchPublisher::Copy CopyForSource(const broker::Message& stored,
                                    const amqp::PropertiesView& properties,
                                    const queue::Death& death) {
   const std::string blind_keys = broker::JoinKeys(stored.BlindKeys());
-  const std::string_view key =
-      death.routing_keys.empty() ? stored.routing_key() : death.routing_keys.front();
+  std::string_view exchange;
+  std::string_view key = death.queue;
+  if (stored.has_deaths()) {
+    exchange = death.exchange;
+    key = death.routing_keys.empty() ? stored.routing_key() : death.routing_keys.front();
+  }
   BatchPublisher::Copy copy;
   copy.message.size = static_cast<uint32_t>(stored.body().size());
   copy.message.persistent = properties.delivery_mode() == amqp::kPersistent;
   copy.message.priority = properties.priority();
-  copy.content = broker::PackMessage({.exchange = death.exchange,
+  copy.content = broker::PackMessage({.exchange = exchange,
                                       .routing_key = key,
                                       .properties = stored.properties(),
                                       .has_deaths = stored.has_deaths(),

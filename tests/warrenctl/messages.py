@@ -191,10 +191,12 @@ class MessagesTest(MessageCase):
     def test_a_published_x_death_needs_the_name_of_its_queue(self):
         self.declare("dead")
         self.declare("payments")
-        death = Value("A", [Value("F", _table({"queue": "payments", "reason": "rejected"}))])
+        death = Value("A", [Value("F", _table({"queue": "payments", "reason": "rejected", "exchange": "bank"}))])
         self.client().publish_confirmed("dead", [b"forged"], headers={"x-death": death})
         self.assertIn("1 for 'payments': a client has published", self.ctl("redrive", "dead", code=69))
         self.assertEqual(self.redrive("--source-queue", "payments"), (1, 0))
+        (returned,) = self.client().take_all("payments")
+        self.assertEqual((returned.fields["exchange"], returned.fields["routing-key"]), ("", "payments"))
 
     def test_letters_that_die_again_are_returned_once_and_at_the_rate(self):
         self.declare("dead")
