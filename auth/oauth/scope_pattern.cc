@@ -107,8 +107,8 @@ std::optional<ScopePattern> ScopePattern::Parse(std::string_view text, Syntax sy
     if (variable == "vhost") {
       runs.back().emplace_back();
     } else if (!variable.empty()) {
-      const json::value* const claim = claims.if_contains(variable);
-      literal = claim != nullptr && claim->is_string() ? TextIn(claims, variable) : variable;
+      literal = TextIn(claims, variable);
+      if (literal.empty()) return std::nullopt;  // "{team}*" must not match all names.
       if (is_regex) literal = EscapeForRegex(literal);
     } else if (is_regex) {
       literal = text.substr(0, text[0] == '\\' ? 2 : 1);

@@ -22,8 +22,8 @@ enum class Syntax : uint8_t { kWildcard, kRegex };
 // Thread safety: any thread.
 class ScopePattern {
  public:
-  // Returns nullopt if the pattern is invalid. Subtracts its size, with the values of the claims,
-  // from `bytes_left`; the pattern is invalid if that becomes negative.
+  // Returns nullopt if the pattern is invalid, or needs a claim that has no text. Subtracts its
+  // size, with the values of the claims, from `bytes_left`; it is invalid if that becomes negative.
   static std::optional<ScopePattern> Parse(std::string_view text, Syntax syntax,
                                            const json::object& claims, ptrdiff_t* bytes_left);
 

@@ -66,8 +66,8 @@ TEST_F(TokenUserTest, WildcardsTakeTheFirstOccurrence) {
                  {"*{vhost}x", "v.1v.1x", true},
                  {"*{vhost}", "v.2", false},
                  {"{sub}-*", "ann-1", true},
-                 {"{other}", "other", true},
-                 {"{exp}", "exp", true},
+                 {"{other}", "other", false},
+                 {"{exp}", "exp", false},
                  {"{", "{", true},
                  {"a/b/c", "a", false}});
 }

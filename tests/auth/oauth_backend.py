@@ -211,6 +211,11 @@ class ScopeTest(OauthCase):
         self.assertIn("scope 'configure:%2F/a*'", self.explain(token, "--queue", "ab", "--right", "configure"))
         self.assertIn("needs a token", self.node.attempt("explain_access", "ann").stdout)
 
+    def test_a_scope_with_a_missing_variable_permits_nothing(self):
+        self.start()
+        self.assertEqual([self.enters(self.key.token("read:{shop}*/*", shop=each), "shop")
+                          for each in (None, "", 1, "sh")], [False, False, False, True])
+
     def test_lists_further_claims_aliases_keycloak_and_rich_requests(self):
         self.start(**{"additional_scopes_key": "extra realm_access.roles", "resource_server_type": "mq",
                       "scope_aliases.admin": "warren.tag:management warren.configure:*/*",
