@@ -18,6 +18,12 @@ struct RouteAction {
   base::LogName event;
 };
 constexpr RouteAction kRouteActions[] = {
+    {"GET", "/api/definitions", "", {"definitions.exported"}},
+    {"GET", "/api/all-configuration", "", {"definitions.exported"}},
+    {"GET", "/api/queues/", "/messages", {"messages.viewed"}},
+    {"POST", "/api/queues/", "/get", {"messages.viewed"}},
+    {"GET", "/api/vhosts/", "/find-message", {"messages.viewed"}},
+    {"GET", "/api/trace-files/", "/{name}", {"messages.viewed"}},
     {"DELETE", "/api/connections/", "", {"connection.closed_by_operator"}},
     {"DELETE", "/api/consumers/", "", {"consumer.cancelled_by_operator"}},
     {"POST", "/api/queues/", "/redrive", {"messages.redriven"}},
@@ -32,6 +38,16 @@ constexpr RouteAction kRouteActions[] = {
     {"POST", "/api/standby/set-aside/", "/return", {"standby.copy_returned"}},
     {"DELETE", "/api/standby/set-aside/", "", {"standby.copy_discarded"}},
 };
+
+const RouteAction* FindAction(const Route& route) {
+  for (const RouteAction& action : kRouteActions) {
+    if (route.method == action.method && route.path.starts_with(action.prefix) &&
+        route.path.ends_with(action.suffix)) {
+      return &action;
+    }
+  }
+  return nullptr;
+}
 
 bool MayChange(const Route& route) {
   return route.method != "GET" && route.path != "/api/login" && !route.path.ends_with("/publish") &&
@@ -49,16 +65,12 @@ broker::Actor ActorOf(const Route& route, const Request& request) {
 }
 
 void AuditRequest(const Route& route, const Request& request, int status) {
-  if (request.auditor == nullptr || !MayChange(route)) return;
+  const RouteAction* const action = FindAction(route);
+  if (request.auditor == nullptr || (action == nullptr && !MayChange(route))) return;
   // A trace may also change its vhost, and that line does not name the trace.
   if (request.auditor->is_handled() && !route.path.starts_with("/api/traces/")) return;
   broker::AuditEntry entry{.event = "operator.request"};
-  for (const RouteAction& action : kRouteActions) {
-    if (route.method == action.method && route.path.starts_with(action.prefix) &&
-        route.path.ends_with(action.suffix)) {
-      entry.event = action.event;
-    }
-  }
+  if (action != nullptr) entry.event = action->event;
   for (const auto& [name, value] : request.arguments) {
     if (name == "vhost") {
       entry.vhost = value;

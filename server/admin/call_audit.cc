@@ -20,18 +20,15 @@ std::string_view ShortMethodOf(std::string_view method) {
   return method.substr(method.rfind('.') + 1);
 }
 
+// Calls that reveal definitions or messages are recorded like changes.
 // Report may change something, but other nodes call it for a request that they have recorded.
-bool OnlyReads(std::string_view method, bool is_from_cluster) {
-  constexpr std::string_view kVerbs[] = {"List",         "Get",
-                                         "Ping",         "Peek",
-                                         "ReadStream",   "Find",
-                                         "Preview",      "Check",
-                                         "Hash",         "Trace",
-                                         "Explain",      "AskToStop",
-                                         "Authenticate", "ExportDefinitions",
-                                         "SyncQueue",    "CancelSyncQueue"};
+bool IsUnrecorded(std::string_view method, bool is_from_cluster) {
+  constexpr std::string_view kVerbs[] = {
+      "List",  "Get",     "Ping",      "Find",         "Preview",   "Check",          "Hash",
+      "Trace", "Explain", "AskToStop", "Authenticate", "SyncQueue", "CancelSyncQueue"};
   method.remove_prefix(method.rfind('/') + 1);
   if (method == "Report") return is_from_cluster;
+  if (method == "FindMessage") return false;
   return std::ranges::any_of(kVerbs, [&](auto verb) { return method.starts_with(verb); });
 }
 
@@ -55,7 +52,12 @@ broker::Actor ActorOfCall(const grpc::ServerContextBase& call, std::string_view 
 }
 
 // clang 14 cannot check a LogName in the initialiser of a member.
-broker::AuditEntry GeneralEntry() { return {.event = "operator.request"}; }
+broker::AuditEntry FirstEntryOf(std::string_view method) {
+  if (method.ends_with("/ExportDefinitions")) return {.event = "definitions.exported"};
+  if (method.ends_with("/PeekMessage") || method.ends_with("/FindMessage"))
+    return {.event = "messages.viewed"};
+  return {.event = "operator.request"};
+}
 
 // Copies the fields that name an object. Other fields may contain secrets.
 void NameObjects(const google::protobuf::Message& request, broker::AuditEntry* entry) {
@@ -91,7 +93,7 @@ class CallAudit::Interceptor final : public grpc::experimental::Interceptor {
     using Point = grpc::experimental::InterceptionHookPoints;
     if (methods->QueryInterceptionHookPoint(Point::POST_RECV_INITIAL_METADATA)) {
       broker::Actor actor = ActorOfCall(*call_, method_);
-      may_change_ = !OnlyReads(method_, actor.interface == "cluster");
+      is_recorded_ = !IsUnrecorded(method_, actor.interface == "cluster");
       auditor_ = std::make_shared<broker::Auditor>(audit_.sink_, std::move(actor));
       const std::lock_guard lock(audit_.mutex_);
       audit_.running_[call_] = auditor_;
@@ -101,7 +103,7 @@ class CallAudit::Interceptor final : public grpc::experimental::Interceptor {
       NameObjects(*static_cast<const google::protobuf::Message*>(methods->GetRecvMessage()),
                   &entry_);
     }
-    if (methods->QueryInterceptionHookPoint(Point::PRE_SEND_STATUS) && may_change_ &&
+    if (methods->QueryInterceptionHookPoint(Point::PRE_SEND_STATUS) && is_recorded_ &&
         !auditor_->is_handled()) {
       const auto code = static_cast<absl::StatusCode>(methods->GetSendStatus().error_code());
       auditor_->Record(entry_, broker::WithoutMessage({code, ""}));
@@ -115,8 +117,8 @@ class CallAudit::Interceptor final : public grpc::experimental::Interceptor {
   const std::string method_;
   const Requests requests_;
   std::shared_ptr<broker::Auditor> auditor_;
-  bool may_change_ = false;
-  broker::AuditEntry entry_ = GeneralEntry();
+  bool is_recorded_ = false;
+  broker::AuditEntry entry_ = FirstEntryOf(method_);
 };
 
 class CallAudit::Factory final : public grpc::experimental::ServerInterceptorFactoryInterface {

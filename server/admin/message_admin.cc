@@ -66,7 +66,9 @@ class MessageAdmin final : public api::MessageAdmin::Service {
 
   grpc::Status ReadStream(ServerContext* call, const api::ReadStreamRequest* request,
                           api::StreamChunks* reply) override {
-    return ToGrpc(operations::ReadStream(admin_.For(*call), *request, reply));
+    return admin_.DoneRepeatedly(
+        *call, {.event = "messages.viewed", .vhost = request->vhost(), .name = request->stream()},
+        operations::ReadStream(admin_.For(*call), *request, reply));
   }
 
   grpc::Status WriteStream(ServerContext* call, const api::WriteStreamRequest* request,

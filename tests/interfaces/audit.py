@@ -188,6 +188,27 @@ class AuditTest(unittest.TestCase):
                          [("QueueAdmin/PurgeQueue", "operator.request", "none", "refused"),
                           ("ControlAdmin/SetLogLevel", "log.level_set", "info", "ok")])
 
+    def test_exports_and_views_of_messages_are_written(self):
+        node = self.enterContext(Node(management=True))
+        node.ctl("enable", "rabbitmq_tracing", program="rabbitmq-plugins")
+        node.api("PUT", "/queues/%2F/q", {"durable": True})
+        node.client().publish_confirmed("q", [SECRET.encode()])
+        audit = Audit(node)
+        for path in "/definitions", "/definitions/%2F", "/all-configuration", "/queues/%2F/q":
+            node.api("GET", path)
+        node.ctl("export_definitions", "-")
+        self.assertEqual(audit.brief("action", "vhost", "result"),
+                         [("definitions.exported", vhost, "ok") for vhost in (None, "/", None, None)])
+        node.api("GET", "/queues/%2F/q/messages")
+        node.ctl("peek", "q", "1")
+        node.api("POST", "/queues/%2F/q/get", {"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"})
+        node.api("GET", f"/vhosts/%2F/find-message?id={SECRET}")
+        node.ctl("find_message", "--id", SECRET)
+        node.request("GET", "/trace-files/none.log")
+        self.assertEqual(audit.brief("action", "object"),
+                         [("messages.viewed", name) for name in ("q", "q", "q", None, None, "none.log")])
+        self.assertNotIn(SECRET, audit.file.read_text())
+
     def test_the_vhost_of_the_event_exchange_is_created(self):
         node = self.enterContext(Node(settings={"event_exchange.vhost": "events"}))
         self.assertIn({"name": "amq.rabbitmq.event"}, node.rows("list_exchanges", "-p", "events", "name"))

@@ -162,7 +162,7 @@ class ImportPreviewTest(unittest.TestCase):
             "parameters": [{"vhost": "/", "component": "unheard-of", "name": "n", "value": {}}]})
         before, audit = self.objects(), Audit(self.node)
         preview = self.node.rows("import_definitions", "--dry-run", stdin=text)
-        self.assertEqual((self.objects(), audit.take()), (before, []))
+        self.assertEqual((audit.take(), self.objects()), ([], before))
         self.assertNotIn("hush-hush", json.dumps(preview))
         self.assertEqual((len(preview["skipped"]), losses(preview)), (1, {"old": 3}))
         self.node.ctl("import_definitions", stdin=text)

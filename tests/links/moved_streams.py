@@ -188,7 +188,7 @@ class StreamsTest(migration.MigrationTest):
             user.store("reader", 5)
         audit = Audit(self.new)
         self.migrate("start")
-        lines = [line for line in audit.take() if line.get("request", "").endswith("Stream")]
+        lines = [line for line in audit.take() if line.get("request", "").endswith("WriteStream")]
         self.assertEqual({(line["action"], line.get("object")) for line in lines}, {("stream.written", "log")})
         self.assertEqual(sum(int(line["details"]["entries"]) for line in lines), len(BODIES))
         self.assertEqual(lines[-1]["details"], {"reference": "reader", "entries": "0", "offset": "5"})

@@ -107,7 +107,8 @@ class MessagesTest(MessageCase):
             text = pathlib.Path(self.nodes["b"].data, "log-files", "audit.log").read_text()
             rows = [json.loads(line) for line in text.splitlines(keepends=True) if line.endswith("\n")]
             return [tuple(row.get(field) for field in ("interface", "action", "object", "details", "result"))
-                    for row in rows if row.get("vhost") == self.vhost and not row["action"].startswith("permission.")]
+                    for row in rows if row.get("vhost") == self.vhost
+                    and not row["action"].startswith(("permission.", "messages.viewed"))]
         await_that(lambda: lines() == list(expected), lambda: f"{expected} in the audit log: {lines()}")
 
     # Dead letters
