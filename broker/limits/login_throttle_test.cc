@@ -28,6 +28,11 @@ TEST_F(LoginThrottleTest, TheDelayBeginsAfterManyFailuresAndHasALimit) {
   EXPECT_EQ(Delay(), absl::ZeroDuration());
 }
 
+TEST_F(LoginThrottleTest, SpellingsOfANameShareTheDelay) {
+  for (const char* const spelling : {"Ann", "ANN", " ann", "ann  "}) Fail(10, spelling);
+  EXPECT_EQ(Delay(), absl::Milliseconds(200));
+}
+
 TEST_F(LoginThrottleTest, OtherAddressesAndUsersDoNotWait) {
   Fail(200);
   int delayed = 0;  // A few hashes may collide.
