@@ -25,7 +25,8 @@ class PairPrincipal final : public broker::Principal {
   broker::UserIdentity identity() const override {
     // The owner of a link is looked up only in the second backend.
     const bool is_stored = authn_ == authz_ && authz_->backend() != broker::kInternalBackend;
-    return is_stored ? Principal::identity() : Account().identity();
+    return is_stored ? broker::UserIdentity{std::string(backend_), login_name()}
+                     : Account().identity();
   }
   std::vector<std::string> Tags(const broker::Topology& topology) const override {
     std::vector<std::string> tags = authn_->Tags(topology);

@@ -30,6 +30,8 @@ class Broker;
 struct NodeLimits {
   std::optional<uint64_t> connections_max;
   std::optional<uint64_t> channels_max;
+  // For each user of another backend than the internal one, unless it has a limit of its own.
+  cluster::UserLimits external_users;
 };
 
 struct BrokerConfig {

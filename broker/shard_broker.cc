@@ -141,6 +141,7 @@ ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
                 .counts_changed = [this] { SendCountChanges(); },
                 .connections_max = shared->config->limits.connections_max,
                 .channels_max = shared->config->limits.channels_max,
+                .external_users = shared->config->limits.external_users,
                 .clock = shared->clock,
                 .events = event_publisher_.connections(),
                 .logger = shared->logger,

@@ -75,6 +75,13 @@ struct Request {
   const std::string& Argument(std::string_view name) const;
   Columns columns() const;  // The columns that the caller wants.
 
+  // Returns whether the connection or channel is the caller's. Nodes of older versions name no
+  // backend; their clients count as those of internal users.
+  template <typename Row>
+  bool Owns(const Row& row) const {
+    if (!row.identity().empty()) return row.identity() == caller.identity;
+    return broker::UserIdentity{.name = row.user()}.ToText() == caller.identity;
+  }
   bool IsAdministrator() const;
   bool MayMonitor() const;
   bool MayMakePolicies() const;

@@ -6,9 +6,12 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/match.h"
+
 #include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "broker/ports/connection_name.h"
+#include "broker/ports/user_identity.h"
 #include "operations/recent.h"
 #include "operations/reporter.h"
 #include "operations/trends.h"
@@ -21,6 +24,7 @@ api::Connection ToRow(const broker::ConnectionRow& connection, const std::string
   row.set_name(broker::ConnectionName(connection.peer, connection.id));
   row.set_state(std::string(connection.state));
   row.set_user(connection.user);
+  row.set_identity(connection.identity);
   row.set_vhost(connection.vhost);
   if (!broker::IsInProcess(connection.peer)) {
     row.set_peer_host(connection.peer.address);
@@ -48,6 +52,11 @@ api::Connection ToRow(const broker::ConnectionRow& connection, const std::string
   return row;
 }
 
+bool SelectsUser(const std::string& name, const std::string& user, const std::string& identity) {
+  if (name == user || broker::UserIdentity::Parse(name).ToText() == identity) return true;
+  return identity.starts_with("ldap:") && absl::EqualsIgnoreCase(name, user);
+}
+
 namespace {
 
 api::Channel ToRow(const broker::ChannelRow& channel, const std::string& node) {
@@ -57,6 +66,7 @@ api::Channel ToRow(const broker::ChannelRow& channel, const std::string& node) {
   row.set_name(broker::ChannelName(channel.peer, channel.connection, channel.number));
   row.set_number(channel.number);
   row.set_user(channel.user);
+  row.set_identity(channel.identity);
   row.set_vhost(channel.vhost);
   row.set_transactional(channel.transactional);
   row.set_confirm(channel.confirms);
@@ -142,6 +152,7 @@ void AddChannelsOfStreamClients(const Context& context,
     if (each.stream_subscriptions.empty()) continue;
     reports::Channel& channel = (*channels)[{each.id, 0}];
     channel.mutable_row()->set_user(each.user);
+    channel.mutable_row()->set_identity(each.identity);
     PutClient(context, each.peer, each.id, &channel);
   }
 }

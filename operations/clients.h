@@ -13,6 +13,10 @@ namespace warren::operations {
 
 api::Connection ToRow(const broker::ConnectionRow& connection, const std::string& node);
 
+// Returns whether an operator's `name` selects the client with this user and identity. "ann"
+// selects the users of all backends, "ldap:ann" and "internal:ann" only one.
+bool SelectsUser(const std::string& name, const std::string& user, const std::string& identity);
+
 // Closes at most `limit` connections of the cluster that match, those of this node first. Their
 // clients get the reason. Returns how many were closed. If a node is down or does not answer, and
 // the limit is not reached, closes the connections of the other nodes and returns UNAVAILABLE.

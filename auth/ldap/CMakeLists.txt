@@ -2,7 +2,8 @@ warren_library(
   NAME auth_ldap
   COLD
   EXCEPTIONS
-  SOURCES backend.cc connection.cc evaluate.cc pool.cc query.cc rules.cc stream.cc term.cc user.cc variables.cc
+  SOURCES backend.cc connection.cc evaluate.cc own_name.cc pool.cc query.cc rules.cc stream.cc term.cc user.cc
+    variables.cc
   DEPS
     warren::access warren::base warren::base_logging warren::broker_access warren::catalog warren::net
     warren::transport_grpc absl::function_ref absl::status absl::statusor absl::strings absl::time OpenSSL::SSL

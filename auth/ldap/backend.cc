@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
 #include "auth/ldap/evaluate.h"
+#include "auth/ldap/own_name.h"
 #include "auth/ldap/user.h"
 #include "base/status_macros.h"
 
@@ -24,6 +26,8 @@ class LoginJob final : public Job {
     const Settings& settings = rules.settings;
     trace_.clear();
     user_.tags.clear();
+    user_.name = user_.login_name;
+    user_.identity.clear();
     user_.dn = Filled(settings.user_dn_pattern, Escaping::kUserName);
     user_.bind_name = settings.user_bind_pattern.empty()
                           ? user_.dn
@@ -31,11 +35,9 @@ class LoginJob final : public Job {
     WARREN_RETURN_IF_ERROR(user_.password.empty() ? Identify(connection, settings)
                                                   : Authenticate(connection, settings));
     keeps_password_ = IsTheUser(settings.other_bind);
-    if (!keeps_password_) {
-      WARREN_RETURN_IF_ERROR(connection->BindSearcher(settings.other_bind));
-      absl::Status entry = CheckEntry(connection, user_.dn);
-      if (absl::IsUnavailable(entry)) return entry;
-      user_.has_entry = entry.ok();
+    if (!keeps_password_) WARREN_RETURN_IF_ERROR(connection->BindSearcher(settings.other_bind));
+    if (!keeps_password_ || user_.identity.empty()) {
+      WARREN_RETURN_IF_ERROR(ReadEntry(connection, settings));
     }
     return FindTags(connection, rules);
   }
@@ -53,14 +55,35 @@ class LoginJob final : public Job {
 
  private:
   std::string Filled(const std::string& pattern, Escaping escaping) const {
-    return Fill(pattern, {.username = user_.name}, escaping);
+    return Fill(pattern, {.username = user_.login_name}, escaping);
+  }
+
+  // An entry without exactly one name is identified by its DN.
+  void SetOwnName(const std::string& name, const std::string& dn) {
+    if (!name.empty()) user_.name = name;
+    user_.identity = name.empty() ? dn : name;
+  }
+
+  absl::Status ReadEntry(Connection* connection, const Settings& settings) {
+    const absl::StatusOr<std::string> dn = FindEntry(connection, user_.dn);
+    if (absl::IsUnavailable(dn.status())) return dn.status();
+    user_.has_entry = dn.ok() && !keeps_password_;
+    if (!user_.identity.empty()) return absl::OkStatus();
+    if (dn.ok()) {
+      SetOwnName(UserNameInDn(settings.user_dn_pattern, *dn), *dn);
+    } else {  // Directories ignore at least case and extra spaces.
+      user_.identity = absl::AsciiStrToLower(user_.name);
+      absl::RemoveExtraAsciiWhitespace(&user_.identity);
+    }
+    return absl::OkStatus();
   }
 
   absl::Status LookUpDn(Connection* connection, const Settings& settings) {
     const Search search{.base = settings.dn_lookup_base,
                         .scope = Search::Scope::kSubtree,
                         .compared = settings.dn_lookup_attribute,
-                        .values = {Filled(settings.user_dn_pattern, Escaping::kNone)}};
+                        .values = {Filled(settings.user_dn_pattern, Escaping::kNone)},
+                        .wanted = settings.dn_lookup_attribute};
     WARREN_ASSIGN_OR_RETURN(const std::vector<Entry> found, connection->Find(search),
                             "search below auth_ldap.dn_lookup_base");
     if (found.size() != 1) {
@@ -68,7 +91,11 @@ class LoginJob final : public Job {
                                                      search.compared, "=", search.values[0],
                                                      "; one is needed"));
     }
-    user_.dn = found.front().dn;
+    const Entry& entry = found.front();
+    user_.dn = entry.dn;
+    SetOwnName(
+        entry.values.size() == 1 ? UserNameIn(settings.user_dn_pattern, entry.values[0]) : "",
+        entry.dn);
     return absl::OkStatus();
   }
 
@@ -97,7 +124,7 @@ class LoginJob final : public Job {
     const bool has_own_account = has_lookup && !IsTheUser(settings.dn_lookup_bind);
     WARREN_RETURN_IF_ERROR(
         connection->BindSearcher(has_own_account ? settings.dn_lookup_bind : settings.other_bind));
-    return has_lookup ? LookUpDn(connection, settings) : CheckEntry(connection, user_.dn);
+    return has_lookup ? LookUpDn(connection, settings) : FindEntry(connection, user_.dn).status();
   }
 
   absl::Status FindTags(Connection* connection, const Rules& rules) {
@@ -167,6 +194,7 @@ void Backend::LogIn(const broker::Credentials& credentials, const broker::Peer&,
     return done({.why_not = why});
   }
   User user{.name = credentials.user,
+            .login_name = credentials.user,
             .password = checks_password ? credentials.secret : base::Secret()};
   pool_->Submit(std::make_unique<LoginJob>(std::move(user), pool_, std::move(done)));
 }

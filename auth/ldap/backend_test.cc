@@ -9,6 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "auth/ldap/own_name.h"
 #include "auth/ldap/user.h"
 #include "base/notification.h"
 #include "net/address.h"
@@ -39,6 +40,16 @@ class LdapBackendTest : public ::testing::Test {
   Settings settings_{.servers = {"127.0.0.1"}, .timeout = absl::Hours(1)};
   const broker::Credentials ann_{.user = "ann", .secret = base::Secret("secret")};
 };
+
+TEST(LdapOwnNameTest, TheNameIsThePartOfTheEntryThatThePatternLeavesOpen) {
+  EXPECT_EQ(UserNameIn("${username}@corp", "Ann@CORP"), "Ann");
+  EXPECT_EQ(UserNameIn("${username}@corp", "ann@elsewhere"), "");
+  EXPECT_EQ(UserNameIn("${ad_user}", "ann"), "");
+  EXPECT_EQ(UserNameInDn("cn=u-${username}, ou=people", R"(CN=u-Lee\2C Ann,OU=People)"),
+            "Lee, Ann");
+  EXPECT_EQ(UserNameInDn("cn=${username},ou=people", "cn=ann,ou=robots"), "");
+  EXPECT_EQ(UserNameInDn("${username}", "cn=ann"), "");
+}
 
 TEST_F(LdapBackendTest, FaultsNameTheirKey) {
   const auto expect_fault = [this](const char* key, auto change) {

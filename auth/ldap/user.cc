@@ -57,7 +57,7 @@ class PermissionJob final : public Job {
                                ? connection->BindUser(user_->bind_name, user_->password)
                                : connection->BindSearcher(searcher));
     // Groups may still name a user who was deleted.
-    if (user_->has_entry) WARREN_RETURN_IF_ERROR(CheckEntry(connection, user_->dn));
+    if (user_->has_entry) WARREN_RETURN_IF_ERROR(FindEntry(connection, user_->dn).status());
     const absl::StatusOr<bool> result = Permits(rules, *user_, request_, connection, &trace_);
     is_allowed_ = result.value_or(false);
     return absl::IsNotFound(result.status()) ? absl::OkStatus() : result.status();
@@ -89,7 +89,11 @@ class UserPrincipal final : public broker::Principal {
       : user_(std::make_shared<const User>(std::move(user))), pool_(std::move(pool)) {}
 
   const std::string& name() const override { return user_->name; }
+  const std::string& login_name() const override { return user_->login_name; }
   std::string_view backend() const override { return kBackendName; }
+  broker::UserIdentity identity() const override {
+    return {std::string(kBackendName), user_->identity};
+  }
   std::vector<std::string> Tags(const broker::Topology&) const override { return user_->tags; }
   uint64_t version() const override { return pool_->version(); }
 
@@ -117,9 +121,10 @@ class UserPrincipal final : public broker::Principal {
 
 }  // namespace
 
-absl::Status CheckEntry(Directory* directory, const std::string& dn) {
+absl::StatusOr<std::string> FindEntry(Directory* directory, const std::string& dn) {
   const auto found = directory->Find({.base = dn});
-  if (found.ok() ? !found->empty() : !absl::IsNotFound(found.status())) return found.status();
+  if (found.ok() && !found->empty()) return found->front().dn;
+  if (!found.ok() && !absl::IsNotFound(found.status())) return found.status();
   return absl::UnauthenticatedError(absl::StrCat("there is no entry \"", dn, "\""));
 }
 

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+
 #include "auth/ldap/pool.h"
 #include "broker/access/principal.h"
 
@@ -13,7 +15,9 @@ namespace warren::auth::ldap {
 inline constexpr std::string_view kBackendName = "ldap";
 
 struct User {
-  std::string name = {};
+  std::string name = {};        // In the directory's spelling, if that is known. For queries.
+  std::string login_name = {};  // In the client's spelling.
+  std::string identity = {};    // The same for all spellings.
   std::string dn = {};
   std::vector<std::string> tags = {};
   // Whether the account for queries could read the entry `dn` at the login.
@@ -27,8 +31,9 @@ inline bool IsTheUser(const Searcher& searcher) {
   return searcher.kind == Searcher::Kind::kUser && searcher.dn.empty();
 }
 
-// Returns UNAUTHENTICATED if the entry does not exist, or is hidden.
-absl::Status CheckEntry(Directory* directory, const std::string& dn);
+// Returns the directory's spelling of `dn`, or UNAUTHENTICATED if the entry does not exist or is
+// hidden.
+absl::StatusOr<std::string> FindEntry(Directory* directory, const std::string& dn);
 
 // The principal uses the rules that the pool has at the time of each request.
 broker::PrincipalPointer MakePrincipal(User user, std::shared_ptr<Pool> pool);

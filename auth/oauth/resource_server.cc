@@ -37,6 +37,7 @@ ServerSettings Inherit(ServerSettings server, const ServerSettings& root) {
   inherit(&ServerSettings::verifies_audience, true);
   inherit(&ServerSettings::requires_expiry, true);
   if (server.provider.empty()) server.provider = root.provider;
+  server.has_own_provider = server.provider != root.provider;
   if (server.scope_claims.empty()) server.scope_claims = root.scope_claims;
   if (server.aliases.empty()) server.aliases = root.aliases;
   if (server.type.empty()) server.type = root.type;

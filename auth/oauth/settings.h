@@ -57,6 +57,7 @@ struct ServerSettings {
   std::optional<bool> has_regex_scopes = {};       // Default: false.
   std::optional<bool> verifies_audience = {};      // Default: true.
   std::optional<bool> requires_expiry = {};        // Default: true.
+  bool has_own_provider = false;                   // Set by ResolveServers().
 };
 
 // How the web UI gets a token for one resource server. Members that are empty or nullopt have the

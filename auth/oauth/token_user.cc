@@ -49,7 +49,8 @@ struct Grant {
 
 class TokenUser final : public broker::Principal {
  public:
-  TokenUser(std::string name, absl::Time expiry) : name_(std::move(name)), expiry_(expiry) {}
+  TokenUser(broker::UserIdentity identity, absl::Time expiry)
+      : identity_(std::move(identity)), expiry_(expiry) {}
 
   // Ignores scopes that are invalid or have no meaning for the broker.
   void Add(const std::string& scope, Syntax syntax, const json::object& claims) {
@@ -73,8 +74,9 @@ class TokenUser final : public broker::Principal {
   }
   bool IsTooLarge() const { return bytes_left_ < 0; }
 
-  const std::string& name() const override { return name_; }
+  const std::string& name() const override { return identity_.name; }
   std::string_view backend() const override { return kBackendName; }
+  broker::UserIdentity identity() const override { return identity_; }
   std::vector<std::string> Tags(const broker::Topology&) const override { return tags_; }
   std::optional<absl::Time> expiry() const override { return expiry_; }
 
@@ -103,7 +105,7 @@ class TokenUser final : public broker::Principal {
     return nullptr;
   }
 
-  const std::string name_;
+  const broker::UserIdentity identity_;
   const absl::Time expiry_;
   std::vector<std::string> tags_;
   std::vector<Grant> grants_;
@@ -119,6 +121,29 @@ absl::StatusOr<std::optional<absl::Time>> TimeIn(const json::object& claims, con
   const auto seconds = value->to_number<double>(error);
   if (!error) return absl::FromUnixSeconds(static_cast<int64_t>(std::clamp(seconds, 0.0, kLatest)));
   return absl::UnauthenticatedError(absl::StrCat("the token's claim ", name, " is not a number"));
+}
+
+// Each provider has its own names. So has a claim that the operator has not chosen: a user might
+// choose the id of another one as its name.
+absl::StatusOr<broker::UserIdentity> IdentityIn(const json::object& claims,
+                                                const ServerSettings& server) {
+  broker::UserIdentity user{.backend = std::string(kBackendName)};
+  if (server.has_own_provider) absl::StrAppend(&user.backend, "/", server.provider);
+  for (const std::string& claim : server.name_claims) {
+    if (user.name.empty()) user.name = TextIn(claims, claim);
+  }
+  for (const char* const claim : {"sub", "client_id"}) {
+    if (!user.name.empty()) break;
+    user.name = TextIn(claims, claim);
+    if (!user.name.empty()) absl::StrAppend(&user.backend, "/", claim);
+  }
+  if (user.name.empty()) {
+    return absl::UnauthenticatedError(
+        "the token names no user; it needs sub, client_id, or a claim in "
+        "auth_oauth2.preferred_username_claims");
+  }
+  if (user.name.size() <= kNameBytesMax) return user;
+  return absl::UnauthenticatedError("the user name in the token has more than 255 bytes");
 }
 
 std::string TimeText(absl::Time time) {
@@ -137,17 +162,10 @@ absl::StatusOr<broker::PrincipalPointer> MakeTokenUser(const json::object& claim
   if (expiry && *expiry <= now) {
     return absl::UnauthenticatedError("the token expired at " + TimeText(*expiry));
   }
-  std::string name;
-  for (const std::string& claim : server.name_claims) {
-    if (name.empty()) name = TextIn(claims, claim);
-  }
-  if (name.size() > kNameBytesMax) {
-    return absl::UnauthenticatedError("the user name in the token has more than 255 bytes");
-  }
+  WARREN_ASSIGN_OR_RETURN(const broker::UserIdentity identity, IdentityIn(claims, server));
   WARREN_ASSIGN_OR_RETURN(const Scopes scopes, CollectScopes(server, claims));
   // Only a login with an expiry can be replaced by connection.update-secret.
-  const auto user = std::make_shared<TokenUser>(name.empty() ? "unknown" : name,
-                                                expiry.value_or(absl::InfiniteFuture()));
+  const auto user = std::make_shared<TokenUser>(identity, expiry.value_or(absl::InfiniteFuture()));
   const Syntax syntax = server.has_regex_scopes == true ? Syntax::kRegex : Syntax::kWildcard;
   for (const std::string& scope : scopes.plain) user->Add(scope, syntax, claims);
   for (const std::string& scope : scopes.rich) user->Add(scope, Syntax::kWildcard, claims);

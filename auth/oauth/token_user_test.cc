@@ -22,6 +22,7 @@ class TokenUserTest : public ::testing::Test {
  protected:
   absl::StatusOr<broker::PrincipalPointer> UserOf(json::object claims) const {
     claims.emplace("exp", 1001);
+    claims.emplace("sub", "ann");
     return MakeTokenUser(claims, ResolveServers(settings_)->front(), absl::FromUnixSeconds(1000));
   }
   bool Allows(const json::object& claims, const broker::AccessRequest& request) const {
@@ -131,8 +132,15 @@ TEST_F(TokenUserTest, UnknownTagsAreDropped) {
 TEST_F(TokenUserTest, NameIsTheFirstClaimWithAText) {
   EXPECT_EQ((*UserOf({{"sub", 1}, {"client_id", "c"}}))->name(), "c");
   settings_.server.name_claims = {"email"};
-  EXPECT_EQ((*UserOf({{"sub", "s"}}))->name(), "unknown");
+  EXPECT_EQ((*UserOf({{"email", "s"}}))->identity().ToText(), "oauth2:s");
+  EXPECT_EQ((*UserOf({{"sub", "s"}}))->identity().ToText(), "oauth2/sub:s");
+  EXPECT_FALSE(UserOf({{"sub", ""}}).ok());
   EXPECT_FALSE(UserOf({{"email", std::string(256, 'x')}}).ok());
+}
+
+TEST_F(TokenUserTest, EachProviderHasItsOwnNames) {
+  settings_.servers = {{"partner", {.provider = "theirs"}}};
+  EXPECT_EQ((*UserOf({}))->identity().ToText(), "oauth2/theirs:ann");
 }
 
 TEST_F(TokenUserTest, FractionsOfTheExpiryAreCutOff) {

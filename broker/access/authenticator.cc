@@ -61,7 +61,10 @@ void Authenticator::AskNextBackend(const std::shared_ptr<Attempt>& attempt) cons
     if (login.principal != nullptr) {
       const bool is_remote =
           !attempt->peer.is_loopback && attempt->credentials.kind != Credentials::Kind::kStoredUser;
-      if (!is_remote || std::ranges::count(loopback_users_, login.principal->name()) == 0) {
+      const auto is_user = [&user = *login.principal](const std::string& name) {
+        return name == user.name() || name == user.login_name() || name == user.identity().name;
+      };
+      if (!is_remote || std::ranges::none_of(loopback_users_, is_user)) {
         return attempt->done(std::move(login));
       }
       refusal = {.why_not = "the user may only connect from this machine"};

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
+#include "broker/access/user_names.h"
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
@@ -112,7 +113,8 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
   if (queue.traits().is_stream) {
-    Refusal refusal = SelectFromStream(queue, arguments, platform_, client_.user(), options);
+    Refusal refusal =
+        SelectFromStream(queue, arguments, platform_, client_.identity().ToText(), options);
     if (refusal) return refusal;
   }
   if (!queue.traits().has_channel_prefetch && subscriber_.limit() > 0) {
@@ -131,9 +133,10 @@ Refusal ClientChannel::ReadLinkArguments(const Topology& topology, const amqp::T
   }
   const amqp::Value* const link = arguments.Find(kLinkArgument);
   if (link != nullptr && SupportsLinks(topology)) {
-    options->link = queue::LinkClaim{
-        .id = queue::LinkId(cluster::Fingerprint(client_.user(), *link->AsString())),
-        .connection = queue::ConnectionNumber(client_.id())};
+    const std::string user = DistinctName(*client_.principal(), topology, client_.vhost());
+    options->link =
+        queue::LinkClaim{.id = queue::LinkId(cluster::Fingerprint(user, *link->AsString())),
+                         .connection = queue::ConnectionNumber(client_.id())};
   }
   const amqp::Value* const idle = arguments.Find(kLinkIdleArgument);
   options->is_idle = idle != nullptr && idle->AsBool().value_or(false);
@@ -423,6 +426,7 @@ ChannelRow ClientChannel::Describe() const {
                  .number = number_,
                  .peer = client_.peer(),
                  .user = client_.user(),
+                 .identity = client_.identity().ToText(),
                  .vhost = client_.vhost(),
                  .consumers = subscriber_.consumers().size(),
                  .unacknowledged = subscriber_.unacknowledged(),

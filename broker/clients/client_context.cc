@@ -9,6 +9,7 @@
 #include "base/planted_bug.h"
 #include "base/text.h"
 #include "broker/access/claimed_name.h"
+#include "broker/access/user_names.h"
 #include "broker/clients/client_channel.h"
 #include "broker/events/audit.h"
 
@@ -126,6 +127,7 @@ void ClientContext::AnswerLogin() {
 void ClientContext::LogInAs(PrincipalPointer principal) {
   principal_ = std::move(principal);
   user_ = principal_->name();
+  identity_ = principal_->identity();
   if (principal_->expiry()) {
     const auto renewable = std::make_shared<RenewablePrincipal>(principal_);
     renewable_ = renewable.get();
@@ -160,15 +162,17 @@ void ClientContext::LogInAgain(base::Secret secret, base::Callback<void(Renewal)
   auto check = [this, done = std::move(done)](Login login) mutable {
     is_logging_in_ = false;
     Wake();
-    const bool is_other = login.principal != nullptr && login.principal->name() != user_;
+    const bool is_other = login.principal != nullptr && login.principal->identity() != identity_;
     if (is_other) login = {.why_not = "the new secret belongs to another user"};
     if (login.principal != nullptr) return Renew(std::move(login.principal), std::move(done));
     ReportRefusedLogin(user_, login.why_not);
     done(is_other ? Renewal::kOtherUser : Renewal::kRefused);
   };
-  platform_.authenticator->LogIn(
-      {.user = user_, .secret = std::move(secret), .backend = std::string(principal_->backend())},
-      peer_, OnShard<Login>(platform_, lifetime_.Guard(std::move(check))));
+  platform_.authenticator->LogIn({.user = principal_->login_name(),
+                                  .secret = std::move(secret),
+                                  .backend = std::string(principal_->backend())},
+                                 peer_,
+                                 OnShard<Login>(platform_, lifetime_.Guard(std::move(check))));
 }
 
 void ClientContext::Renew(PrincipalPointer principal, base::Callback<void(Renewal)> done) {
@@ -240,7 +244,7 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
   }
   const std::string refused = VhostRefused(vhost, user_);
   if (!is_allowed) return RefuseVhost(vhost, refused);
-  const Admission admission = platform_.registry->AdmitConnection(topology, user_, vhost);
+  const Admission admission = platform_.registry->AdmitConnection(topology, *principal_, vhost);
   const auto reached = [&](const std::string& what) {
     return RefuseVhost(vhost,
                        absl::StrCat(what, "connection limit (", admission.limit, ") is reached"));
@@ -265,7 +269,7 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
 // ---- Channels -----------------------------------------------------------------------------------
 
 Refusal ClientContext::AdmitChannel() {
-  const Admission admission = platform_.registry->AdmitChannel(*platform_.topology(), user_);
+  const Admission admission = platform_.registry->AdmitChannel(*platform_.topology(), *principal_);
   if (admission.verdict == Admission::kYes) return std::nullopt;
   return NotAllowed(absl::StrCat(
       "number of channels opened ",
@@ -290,7 +294,7 @@ void ClientContext::RemoveChannel(uint16_t number) {
   channels_.erase(found);
   channel->Release();
   ++counters_->channels_closed;
-  platform_.registry->ChannelsGone(user_, 1);
+  platform_.registry->ChannelsGone(identity_, 1);
   platform_.registry->OnChannelClosed(*this, number);
 }
 
@@ -308,6 +312,10 @@ void ClientContext::NoteAcknowledged(cluster::GroupId queue) {
 void ClientContext::SendAcknowledgements() {
   for (const cluster::GroupId queue : acknowledged_) platform_.handles->SendSettlements(queue);
   acknowledged_.clear();
+}
+
+std::string ClientContext::DistinctUser() const {
+  return DistinctName(*principal_, *platform_.topology(), vhost_);
 }
 
 cluster::ExclusiveOwner ClientContext::owner() const {
@@ -443,6 +451,7 @@ ConnectionRow ClientContext::Describe() const {
           .peer = peer_,
           .state = state,
           .user = user_,
+          .identity = identity_.ToText(),
           .vhost = vhost_,
           .mechanism = mechanism_,
           .channels = static_cast<uint32_t>(channels_.size())};

@@ -48,6 +48,7 @@ class ClientContext : public Client {
   const Protocol& protocol() const final { return protocol_; }
   const Peer& peer() const final { return peer_; }
   const std::string& user() const final { return user_; }
+  const UserIdentity& identity() const final { return identity_; }
   const std::string& vhost() const final { return vhost_; }
   ConnectionRow Describe() const override;  // The subclass adds the fields of its protocol.
   void AddTo(std::vector<ChannelRow>* rows) const final;
@@ -68,6 +69,7 @@ class ClientContext : public Client {
   const PrincipalPointer& principal() const { return principal_; }  // Null before the login.
   Counters* counters() const { return counters_; }                  // Of the shard and protocol.
   const std::shared_ptr<Auditor>& auditor();                        // Requires: logged in.
+  std::string DistinctUser() const;  // See DistinctName(). Uses the topology.
   uint64_t* route_steps() { return &route_steps_; }
   cluster::ExclusiveOwner owner() const;
   // Returns the prefix and 22 characters in URL-safe base 64: 132 unpredictable bits.
@@ -173,6 +175,7 @@ class ClientContext : public Client {
   std::shared_ptr<Auditor> auditor_;         // Created when it is first needed.
   RenewablePrincipal* renewable_ = nullptr;  // Equals principal_ if the credentials expire.
   std::string user_;
+  UserIdentity identity_;
   std::string vhost_;
   std::string mechanism_;
   std::unique_ptr<PendingLogin> login_;

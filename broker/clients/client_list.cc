@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "broker/access/principal.h"
+#include "cluster/access/fingerprint.h"
 #include "fmt/format.h"
 
 namespace warren::broker {
@@ -15,6 +17,33 @@ std::string ToText(const Peer& peer) { return EndText(peer.address, peer.port); 
 std::string ReasonFor(const Client& client, Alarms alarms) {
   alarms.memory = alarms.memory && client.protocol().is_blocked_by_memory;
   return alarms.Reason();
+}
+
+// Returns the name under which all nodes count the user's connections. They accept 255 bytes.
+std::string CountedName(const UserIdentity& user) {
+  std::string text = user.ToText();
+  if (text.size() <= UINT8_MAX) return text;
+  return fmt::format(":{:x}", cluster::Fingerprint(text));
+}
+
+// An external user without a limit of its own has the lower one of `by_default` and the limit of
+// an internal user of the same name. So a chosen name cannot raise the limit.
+std::optional<uint64_t> LimitOfUser(const Topology& topology, const Principal& user,
+                                    cluster::LimitValue cluster::UserLimits::*which,
+                                    const cluster::UserLimits& by_default) {
+  const auto stored = [&](std::string_view name) {
+    const cluster::User* const record = topology.FindUser(name);
+    return record == nullptr ? cluster::LimitValue() : record->limits.*which;
+  };
+  const UserIdentity identity = user.identity();
+  const cluster::LimitValue own = stored(identity.NameInCatalog());
+  if (own || identity.is_internal()) return cluster::Enforced(own);
+  std::optional<uint64_t> lowest = cluster::Enforced(by_default.*which);
+  for (const std::string* const name : {&identity.name, &user.login_name()}) {
+    const std::optional<uint64_t> limit = cluster::Enforced(stored(*name));
+    if (limit && (!lowest || *limit < *lowest)) lowest = limit;
+  }
+  return lowest;
 }
 
 Admission Verdict(OverLimit over, const ConnectionCounts::Limits& limits) {
@@ -107,7 +136,7 @@ void ClientList::OnChanges(const std::vector<cluster::Change>& changes) {
   for (const cluster::Change& change : changes) {
     if (const auto* user = std::get_if<cluster::UserGone>(&change)) {
       ForEach([&](Client& client) {
-        if (client.user() != user->user->name) return;
+        if (!client.identity().is_internal() || client.identity().name != user->user->name) return;
         client.Disconnect(fmt::format("user '{}' was deleted", user->user->name));
       });
     } else if (const auto* vhost = std::get_if<cluster::VhostGone>(&change)) {
@@ -173,29 +202,29 @@ void ClientList::DisconnectClientsOf(const cluster::Queue& queue) {
 
 // ---- Limits -------------------------------------------------------------------------------------
 
-Admission ClientList::AdmitConnection(const Topology& topology, std::string_view user,
+Admission ClientList::AdmitConnection(const Topology& topology, const Principal& user,
                                       std::string_view vhost) {
   ConnectionCounts::Limits limits;
   const VhostView* view = topology.FindVhost(vhost);
-  const cluster::User* record = topology.FindUser(user);
   limits.node = platform_.connections_max;
   if (view != nullptr) limits.vhost = cluster::Enforced(view->record().limits.max_connections);
-  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_connections);
-  const OverLimit over = platform_.counts->Add(vhost, user, limits);
+  limits.user =
+      LimitOfUser(topology, user, &cluster::UserLimits::max_connections, platform_.external_users);
+  const OverLimit over = platform_.counts->Add(vhost, CountedName(user.identity()), limits);
   if (over == OverLimit::kNone) platform_.counts_changed();
   return Verdict(over, limits);
 }
 
-Admission ClientList::AdmitChannel(const Topology& topology, std::string_view user) {
+Admission ClientList::AdmitChannel(const Topology& topology, const Principal& user) {
   ConnectionCounts::Limits limits;
-  const cluster::User* record = topology.FindUser(user);
   limits.node = platform_.channels_max;
-  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_channels);
-  return Verdict(platform_.counts->AddChannel(user, limits), limits);
+  limits.user =
+      LimitOfUser(topology, user, &cluster::UserLimits::max_channels, platform_.external_users);
+  return Verdict(platform_.counts->AddChannel(CountedName(user.identity()), limits), limits);
 }
 
-void ClientList::ChannelsGone(std::string_view user, uint32_t count) {
-  platform_.counts->RemoveChannels(user, count);
+void ClientList::ChannelsGone(const UserIdentity& user, uint32_t count) {
+  platform_.counts->RemoveChannels(CountedName(user), count);
 }
 
 // ---- Events -----------------------------------------------------------------------------------
@@ -261,7 +290,7 @@ void ClientList::OnClosed(const Client& client, bool opened, std::string_view re
   if (clients_.erase(client.id()) == 0) return;
   platform_.counts->RemoveSocket();
   if (!opened) return;
-  platform_.counts->Remove(client.vhost(), client.user());
+  platform_.counts->Remove(client.vhost(), CountedName(client.identity()));
   platform_.counts_changed();
   platform_.logger.Info("connection.closed", {{"peer", ToText(client.peer())},
                                               {"connection", client.id()},

@@ -38,6 +38,7 @@ class ClientList final : public ClientRegistry {
     std::function<void()> counts_changed = {};     // Called when a connection has opened or closed.
     std::optional<uint64_t> connections_max = {};  // Limits of the node.
     std::optional<uint64_t> channels_max = {};
+    cluster::UserLimits external_users = {};  // For each one without limits of its own.
     const base::Clock* clock = nullptr;
     ConnectionEvents* events = nullptr;
     base::Logger logger;
@@ -71,10 +72,10 @@ class ClientList final : public ClientRegistry {
 
   // ---- ClientRegistry
 
-  Admission AdmitConnection(const Topology& topology, std::string_view user,
+  Admission AdmitConnection(const Topology& topology, const Principal& user,
                             std::string_view vhost) override;
-  Admission AdmitChannel(const Topology& topology, std::string_view user) override;
-  void ChannelsGone(std::string_view user, uint32_t count) override;
+  Admission AdmitChannel(const Topology& topology, const Principal& user) override;
+  void ChannelsGone(const UserIdentity& user, uint32_t count) override;
   void OnLogin(const Client& client, std::string_view mechanism) override {
     platform_.events->OnLogin(client, mechanism);
   }

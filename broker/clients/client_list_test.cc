@@ -38,6 +38,7 @@ class OtherClient final : public Client {
   const Protocol& protocol() const override { return protocol_; }
   const Peer& peer() const override { return peer_; }
   const std::string& user() const override { return user_; }
+  const UserIdentity& identity() const override { return identity_; }
   const std::string& vhost() const override { return vhost_; }
   ConnectionRow Describe() const override { return {.id = id_, .user = user_, .vhost = vhost_}; }
   void AddTo(std::vector<ChannelRow>*) const override {}
@@ -62,6 +63,7 @@ class OtherClient final : public Client {
   const Peer peer_;
   const std::string user_;
   const std::string vhost_;
+  const UserIdentity identity_ = {.name = user_};
 };
 
 class ClientListTest : public ::testing::Test {

@@ -218,7 +218,7 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
   command->default_type = client_.config().default_queue_type;
   command->members = {client_.platform().node};
   command->home_incarnation = client_.platform().incarnation;
-  command->user = client_.user();
+  command->user = client_.DistinctUser();
   done = Audited(client_, AuditEntryOf(*command), std::move(done),
                  [existed = HasQueue(command->name)](const QueueDeclared& declared) {
                    return existed && !declared.is_new;
@@ -333,7 +333,7 @@ void Declarer::Submit(cluster::Command command,
 void Declarer::DeclareExchange(cluster::DeclareExchange command, ResultFn<Changed> done) {
   command.vhost = client_.vhost();
   command.name = GivenName(command.name);
-  command.user = client_.user();
+  command.user = client_.DistinctUser();
   Submit(
       std::move(command),
       [this](const Topology& topology, const cluster::Command& declare) {

@@ -57,7 +57,7 @@ class SuperStreamChange : public std::enable_shared_from_this<SuperStreamChange>
   SuperStreamChange(ClientContext& client, SuperStream subject, ResultFn<Changed> done)
       : platform_(client.platform()),
         auditor_(client.auditor()),
-        user_(client.user()),
+        user_(client.DistinctUser()),
         vhost_(client.vhost()),
         subject_(std::move(subject)),
         done_(std::move(done)) {}

@@ -10,6 +10,7 @@
 #include "broker/ports/peer.h"
 #include "broker/ports/reply_router.h"
 #include "broker/ports/rows.h"
+#include "broker/ports/user_identity.h"
 
 namespace warren::broker {
 
@@ -38,6 +39,7 @@ class Client {
   virtual const Peer& peer() const = 0;
   // Empty until the client has logged in.
   virtual const std::string& user() const = 0;
+  virtual const UserIdentity& identity() const = 0;
   virtual const std::string& vhost() const = 0;
 
   // Returns all fields except `since`, which ClientList adds.

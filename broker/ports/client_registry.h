@@ -13,6 +13,7 @@
 namespace warren::broker {
 
 class Consumer;
+class Principal;
 
 struct Admission {
   enum Verdict : uint8_t { kYes, kNodeFull, kVhostFull, kUserFull };
@@ -26,10 +27,10 @@ class ClientRegistry {
  public:
   virtual ~ClientRegistry() = default;
   // An admitted connection counts until OnClosed(), an admitted channel until ChannelsGone().
-  virtual Admission AdmitConnection(const Topology& topology, std::string_view user,
+  virtual Admission AdmitConnection(const Topology& topology, const Principal& user,
                                     std::string_view vhost) = 0;
-  virtual Admission AdmitChannel(const Topology& topology, std::string_view user) = 0;
-  virtual void ChannelsGone(std::string_view user, uint32_t count) = 0;
+  virtual Admission AdmitChannel(const Topology& topology, const Principal& user) = 0;
+  virtual void ChannelsGone(const UserIdentity& user, uint32_t count) = 0;
 
   // Call for each login, before it is answered. Returns how long the answer must wait.
   virtual absl::Duration ThrottleLogin(const Client&, std::string_view /*user*/,

@@ -45,6 +45,7 @@ struct ConnectionRow {
   Peer peer{};
   std::string_view state{};  // "running", "blocked", ...
   std::string user{};
+  std::string identity{};  // See UserIdentity::ToText().
   std::string vhost{};
   std::string client{};  // The name in its client properties.
   std::string mechanism{};
@@ -66,6 +67,7 @@ struct ChannelRow {
   uint16_t number = 0;
   Peer peer{};
   std::string user{};
+  std::string identity{};  // See UserIdentity::ToText().
   std::string vhost{};
   bool confirms = false;
   bool transactional = false;

@@ -22,6 +22,8 @@ struct UserIdentity {
   std::string ToText() const {
     return is_internal() && name.find(':') == std::string::npos ? name : backend + ":" + name;
   }
+  // Returns the name of the user in the catalog that has this identity's own limits.
+  std::string NameInCatalog() const { return is_internal() ? name : ToText(); }
   static UserIdentity Parse(std::string_view text) {
     const size_t colon = text.find(':');
     if (colon == std::string_view::npos) return {.name = std::string(text)};

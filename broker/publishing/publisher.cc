@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
+#include "broker/access/user_names.h"
 #include "broker/ports/availability.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
@@ -179,7 +180,9 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
     if (refusal) return refusal;
   }
   if (properties->Has(amqp::Property::kUserId)) {
-    if (Refusal refusal = CheckUserId(topology, *properties->user_id())) return refusal;
+    Refusal refusal = CheckUserId(sender_.access->principal(), *properties->user_id(), topology,
+                                  sender_.client->vhost());
+    if (refusal) return refusal;
   }
   if (message.selects_queues) {
     if (Refusal refusal = checked->ReadOnlyQueues()) return refusal;
@@ -199,7 +202,10 @@ Refusal Publisher::FindExchange(const Topology& topology, std::string_view name)
   const std::string& vhost_name = sender_.client->vhost();
   const uint64_t principal_version = access.principal().version();
   exchange_.view = nullptr;
-  if (owner_.IsNone()) owner_ = ProducerOwner(cluster::Fingerprint(access.principal().name()));
+  if (owner_.IsNone()) {
+    owner_ =
+        ProducerOwner(cluster::Fingerprint(DistinctName(access.principal(), topology, vhost_name)));
+  }
   Refusal refusal = access.Check(topology, Right::kWrite, AccessCache::Kind::kExchange, name);
   if (refusal) return refusal;
   const VhostView* const vhost = topology.FindVhost(vhost_name);
@@ -222,14 +228,6 @@ Refusal Publisher::FindExchange(const Topology& topology, std::string_view name)
                  access.Allows(topology, Right::kWrite, AccessCache::Kind::kEveryKey, name),
       .traffic = sender_.platform->router->counters().Find(view->record_pointer())};
   return std::nullopt;
-}
-
-Refusal Publisher::CheckUserId(const Topology& topology, std::string_view named) const {
-  const Principal& user = sender_.access->principal();
-  if (named == user.name() || user.HasTag(topology, "impersonator")) return std::nullopt;
-  return amqp::Refuse(ReplyCode::kPreconditionFailed,
-                      absl::StrCat("user_id property set to '", base::Text(named),
-                                   "' but authenticated user was '", user.name(), "'"));
 }
 
 // ---- Routing ------------------------------------------------------------------------------------

@@ -144,7 +144,6 @@ class Publisher final : public QueuePublisher {
   void Count(const ClientMessage& message);
   Refusal Check(const Topology& topology, Checked* checked);
   Refusal FindExchange(const Topology& topology, std::string_view name);
-  Refusal CheckUserId(const Topology& topology, std::string_view named) const;
   Refusal Route(const Topology& topology, const Checked& checked,
                 std::vector<OutgoingMessage>* kept);
   Refusal RefuseUntilRestored(const ClientMessage& message);

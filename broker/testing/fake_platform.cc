@@ -76,18 +76,18 @@ bool FakeBackend::Allows(const AccessRequest& request) {
   }
 }
 
-Admission FakeRegistry::AdmitConnection(const Topology&, std::string_view, std::string_view) {
+Admission FakeRegistry::AdmitConnection(const Topology&, const Principal&, std::string_view) {
   if (connection.verdict == Admission::kYes) ++connections_;
   return connection;
 }
 
-Admission FakeRegistry::AdmitChannel(const Topology&, std::string_view) {
+Admission FakeRegistry::AdmitChannel(const Topology&, const Principal&) {
   if (channels_ >= channels_max) return {Admission::kUserFull, channels_max};
   ++channels_;
   return {};
 }
 
-void FakeRegistry::ChannelsGone(std::string_view, uint32_t count) { channels_ -= count; }
+void FakeRegistry::ChannelsGone(const UserIdentity&, uint32_t count) { channels_ -= count; }
 
 void FakeRegistry::OnLoginRefused(const Client&, std::string_view user, std::string_view) {
   events_.push_back("login refused: " + std::string(user));

@@ -60,10 +60,10 @@ class FakeRegistry final : public ClientRegistry {
   uint32_t channels() const { return channels_; }
   const std::vector<std::string>& events() const { return events_; }
 
-  Admission AdmitConnection(const Topology& topology, std::string_view user,
+  Admission AdmitConnection(const Topology& topology, const Principal& user,
                             std::string_view vhost) override;
-  Admission AdmitChannel(const Topology& topology, std::string_view user) override;
-  void ChannelsGone(std::string_view user, uint32_t count) override;
+  Admission AdmitChannel(const Topology& topology, const Principal& user) override;
+  void ChannelsGone(const UserIdentity& user, uint32_t count) override;
   void OnLogin(const Client&, std::string_view) override {}
   void OnLoginRefused(const Client& client, std::string_view user, std::string_view why) override;
   void OnOpened(const Client& client) override;

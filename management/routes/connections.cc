@@ -24,6 +24,7 @@ json::object ClientToJson(const reports::Connection& connection) {
                       {"node", Text(row.node())},
                       {"protocol", Text(row.protocol())},
                       {"user", Text(row.user())},
+                      {"identity", Text(row.identity())},
                       {"user_who_performed_action", Text(row.user())},
                       {"vhost", Text(row.vhost())},
                       {"state", Text(row.state())},
@@ -59,6 +60,7 @@ json::object ClientToJson(const reports::Channel& channel) {
   return {{"name", Text(row.name())},
           {"number", row.number()},
           {"user", Text(row.user())},
+          {"identity", Text(row.identity())},
           {"user_who_performed_action", Text(row.user())},
           {"vhost", Text(row.vhost())},
           {"confirm", row.confirm()},
@@ -110,12 +112,12 @@ template <typename Row>
 std::vector<const Row*> VisibleClients(const Request& request, const Clients<Row>& all) {
   std::vector<const Row*> rows;
   for (const Row& each : all) {
-    const std::string& user = each.row().user();
-    bool is_wanted =
-        !each.row().vhost().empty() && (request.MayMonitor() || user == request.caller.user);
+    const auto& row = each.row();
+    bool is_wanted = !row.vhost().empty() && (request.MayMonitor() || request.Owns(row));
     for (const auto& [name, value] : request.arguments) {
-      if (name == "vhost") is_wanted = is_wanted && each.row().vhost() == value;
-      if (name == "user") is_wanted = is_wanted && user == value;
+      if (name == "vhost") is_wanted = is_wanted && row.vhost() == value;
+      if (name == "user")
+        is_wanted = is_wanted && operations::SelectsUser(value, row.user(), row.identity());
     }
     if (is_wanted) rows.push_back(&each);
   }
@@ -148,7 +150,7 @@ HttpResponse WithClient(const Request& request, const Clients<Row>& all, bool ma
                         Serve serve) {
   for (const Row& each : all) {
     if (each.row().name() != request.Argument("name") || each.row().vhost().empty()) continue;
-    return may_use_all || each.row().user() == request.caller.user ? serve(each) : NotOwner();
+    return may_use_all || request.Owns(each.row()) ? serve(each) : NotOwner();
   }
   return NotFound();
 }
@@ -191,9 +193,13 @@ HttpResponse ListUserConnections(const Context& context, const Request& request)
 
 HttpResponse DeleteUserConnections(const Context& context, const Request& request) {
   const std::string& user = request.Argument("user");
-  if (!request.IsAdministrator() && user != request.caller.user) return NotOwner();
-  const auto matches = [&user](const reports::Connection& each) {
-    return each.row().user() == user;
+  const bool may_close_all = request.IsAdministrator();
+  if (!may_close_all &&
+      !operations::SelectsUser(user, request.caller.user, request.caller.identity))
+    return NotOwner();
+  const auto matches = [&](const reports::Connection& each) {
+    if (!may_close_all) return request.Owns(each.row());
+    return operations::SelectsUser(user, each.row().user(), each.row().identity());
   };
   return AnswerClosing(operations::CloseConnections(context, matches, CloseReason(request)));
 }
@@ -242,8 +248,7 @@ HttpResponse ListConsumers(const Context& context, const Request& request) {
   const operations::ClusterReport report = context.AskAll(question);
   std::vector<const reports::Consumer*> rows;
   for (const reports::Consumer& each : report.all.consumers()) {
-    if (request.MayMonitor() || each.channel().row().user() == request.caller.user)
-      rows.push_back(&each);
+    if (request.MayMonitor() || request.Owns(each.channel().row())) rows.push_back(&each);
   }
   std::ranges::sort(rows, {}, [](const reports::Consumer* each) {
     return std::tie(each->vhost(), each->row().queue_name(), each->row().consumer_tag());
@@ -256,8 +261,7 @@ HttpResponse DeleteConsumer(const Context& context, const Request& request) {
   const absl::StatusOr<reports::Consumer> consumer = operations::FindConsumer(
       context, request.Argument("vhost"), request.Argument("channel"), request.Argument("name"));
   if (!consumer.ok()) return Refused(consumer.status());
-  if (!request.IsAdministrator() && consumer->channel().row().user() != request.caller.user)
-    return NotOwner();
+  if (!request.IsAdministrator() && !request.Owns(consumer->channel().row())) return NotOwner();
   const absl::Status status = operations::CancelConsumer(context, *consumer);
   return status.ok() ? Empty(204) : Refused(status);
 }

@@ -81,13 +81,15 @@ HttpResponse Import(const Context& context, const Request& request, const std::s
     const bool is_object = cluster::ParseStoredJson(definitions).is_object();
     return is_object ? Refused(why) : BadRequest("failed_to_parse_json");
   };
+  // This user gets permissions in new vhosts, so it must not be an internal namesake.
+  const std::string user = request.caller.principal->identity().NameInCatalog();
   if (request.is_dry_run) {
     const absl::StatusOr<api::Preview> preview =
-        operations::PreviewImport(context, "definitions", definitions, vhost, request.caller.user);
+        operations::PreviewImport(context, "definitions", definitions, vhost, user);
     return preview.ok() ? AnswerPreview(*preview) : refuse(preview.status());
   }
-  const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost,
-                                                         request.caller.user, context.auditor);
+  const auto left_out =
+      context.broker.ImportDefinitions("definitions", definitions, vhost, user, context.auditor);
   if (!left_out.ok()) return refuse(left_out.status());
   if (left_out->empty()) return context.AwaitPolicies("", Empty(204));
   json::array skipped;

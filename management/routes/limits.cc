@@ -140,7 +140,8 @@ HttpResponse ListUserLimits(const Context& context, const Request& request) {
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const std::string* const wanted =
       request.arguments.empty() ? nullptr : &request.arguments.front().second;
-  if (wanted != nullptr && *wanted != request.caller.user && !request.MayMonitor()) {
+  if (wanted != nullptr && *wanted != request.caller.principal->identity().NameInCatalog() &&
+      !request.MayMonitor()) {
     return NotAuthorised("User not authorised to access object");
   }
   if (wanted != nullptr && topology->FindUser(*wanted) == nullptr) return NotFound();

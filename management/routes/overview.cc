@@ -83,7 +83,7 @@ Sums OwnSums(const Context& context, const Request& request, const VisibleVhosts
     figures.AddTraffic(*vhost, &sums.messages);
   const auto count_own = [&request](const auto& rows) {
     return static_cast<uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& each) {
-      return each.row().user() == request.caller.user && !each.row().vhost().empty();
+      return request.Owns(each.row()) && !each.row().vhost().empty();
     }));
   };
   sums.connections = count_own(context.AskAll(Question::CONNECTIONS).all.connections());

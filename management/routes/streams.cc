@@ -58,7 +58,7 @@ void AddConsumerRows(const reports::StreamClient& client, std::vector<json::obje
 }
 
 bool MaySeeClient(const Request& request, const reports::StreamClient& client) {
-  return request.MayMonitor() || client.connection().user() == request.caller.user;
+  return request.MayMonitor() || request.Owns(client.connection());
 }
 
 // The path may name a vhost, and a stream in it.

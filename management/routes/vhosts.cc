@@ -121,9 +121,8 @@ HttpResponse PutVhost(const Context& context, const Request& request) {
   cluster::Batch batch;
   batch.steps.emplace_back(std::move(put));
   // The creator gets permissions, so that scripts can use the vhost immediately.
-  // A token's user is not the stored user of the same name.
-  if (is_new && topology->FindUser(request.caller.user) != nullptr &&
-      !request.caller.principal->expiry())
+  if (is_new && request.caller.principal->identity().is_internal() &&
+      topology->FindUser(request.caller.user) != nullptr)
     batch.steps.emplace_back(broker::AllPermissions(request.caller.user, name));
   const absl::Status status = context.Submit(std::move(batch));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);

@@ -86,7 +86,8 @@ class ConnectionAdmin final : public api::ConnectionAdmin::Service {
                                             const api::CloseConnectionsRequest& request) {
     const auto matches = [&request](const reports::Connection& each) {
       return request.all() || (request.has_vhost() && each.row().vhost() == request.vhost()) ||
-             (request.has_user() && each.row().user() == request.user());
+             (request.has_user() &&
+              operations::SelectsUser(request.user(), each.row().user(), each.row().identity()));
     };
     return operations::CloseConnections(context, matches, request.reason(),
                                         request.limit() == 0 ? UINT64_MAX : request.limit());

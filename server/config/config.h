@@ -78,6 +78,8 @@ struct NodeLimits {
   std::optional<uint64_t> channels_max;
   std::optional<uint64_t> queues_max;
   std::optional<uint64_t> exchanges_max;
+  std::optional<uint64_t> external_user_connections_max;
+  std::optional<uint64_t> external_user_channels_max;
 };
 
 inline constexpr uint64_t kDefaultSegmentBytes = uint64_t{68} << 20;

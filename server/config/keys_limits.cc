@@ -24,6 +24,13 @@ void AddNodeLimitKeys(Keys* keys) {
   keys->push_back(
       LimitKey({"cluster_exchange_limit", kLimits, "Maximum number of exchanges in the cluster."},
                place(&NodeLimits::exchanges_max), {.max = kMany}));
+  keys->push_back(LimitKey({"warren.external_user_limits.max_connections", kLimits,
+                            "Maximum number of connections in the cluster for each user of LDAP, "
+                            "OAuth 2 or a web server."},
+                           place(&NodeLimits::external_user_connections_max), {.max = kMany}));
+  keys->push_back(LimitKey({"warren.external_user_limits.max_channels", kLimits,
+                            "Maximum number of channels on this node for each such user."},
+                           place(&NodeLimits::external_user_channels_max), {.max = kMany}));
 }
 
 Key InterceptorKey(const char* name, const char* effect,

@@ -188,6 +188,8 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->handles.session.batch_interval = config.storage.batch_interval;
   to->limits.connections_max = config.limits.connections_max;
   to->limits.channels_max = config.limits.channels_max;
+  to->limits.external_users.max_connections = config.limits.external_user_connections_max;
+  to->limits.external_users.max_channels = config.limits.external_user_channels_max;
   to->alarms.memory_relative = config.resources.memory_relative;
   to->alarms.memory_absolute = config.resources.memory_absolute;
   to->alarms.memory_available = config.resources.memory_available;

@@ -192,7 +192,7 @@ export function Connection({ name }: { name: string }) {
           <Facts
             rows={[
               ["Name", name],
-              ["User", connection.user],
+              ["User", connection.identity || connection.user],
               ["Virtual host", connection.vhost],
               ["Node", connection.node],
               ["Protocol", connection.protocol],
@@ -263,7 +263,7 @@ export function Channel({ name }: { name: string }) {
         <Panel title="Channel">
           <Facts
             rows={[
-              ["User", channel.user],
+              ["User", channel.identity || channel.user],
               ["Virtual host", channel.vhost],
               ["Node", channel.node],
               ["Publisher confirms", channel.confirm ? "yes" : "no"],

@@ -1,0 +1,141 @@
+"""Equal names of different backends are different users; the spellings of one LDAP entry are one user."""
+
+from tests.auth import ldap_backend
+from tests.auth.ldap_backend import LOOKUP, PASSWORD, account, ldap, queries
+from tests.auth.oauth_case import OauthCase
+from tests.harness import runner
+from tests.harness.amqp.player import Mismatch
+from tests.harness.amqp.values import Value
+from tests.harness.definitions import permissions
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
+
+SCOPES = ("tag:management", "configure:*/*", "read:*/*/*", "write:*/*/*")
+ANN = {"users": [{"name": "ann", "password": "inside", "tags": ["management"]}], "permissions": [permissions("ann")]}
+
+
+def is_open(client):
+    try:
+        answer = client.ask("basic.qos", {})
+    except (Mismatch, OSError):
+        return False
+    return answer is not None and answer.name == "basic.qos-ok"
+
+
+def may_claim(client, user_id):
+    client.ask("confirm.select", {})
+    client.publish("amq.direct", "", b"", **{"user-id": user_id})
+    return client.next().name == "basic.ack"
+
+
+def running(node):
+    return sorted(row["user"] for row in node.rows("list_connections", "user", "state") if row["state"] == "running")
+
+
+class TokenTest(OauthCase):
+    """The user in the tokens has the name of the internal user ann."""
+
+    def start_with_ann(self, settings=None, **own):
+        self.start(settings, **own)
+        self.node.api("POST", "/definitions", ANN)
+        self.token = self.key.token(*SCOPES)
+
+    def inside(self):
+        return self.node.client(user="ann", password="inside")
+
+    def test_a_namesake_neither_sees_nor_closes_clients_on_another_node(self):
+        chain = {"auth_backends.1": "internal", "auth_backends.2": "oauth2"}
+        nodes = self.enterContext(Cluster("ab", chain | self.key.settings(), ANN, management=True))
+        self.node, token = nodes["a"], self.key.token(*SCOPES)
+        victim, own = (nodes["b"].client(user="ann", password=each) for each in ("inside", token))
+        victim.ask("queue.declare", {"queue": "q", "durable": True})
+        victim.ask("basic.consume", {"queue": "q"})
+        paths = "/connections", "/connections/username/ann", "/channels", "/consumers"
+        self.assertEqual([len(self.api(token, path)[1]) for path in paths], [1, 1, 1, 0])
+        (seen,) = self.node.api("GET", "/connections", login=("ann", "inside"))[1]
+        self.assertEqual(seen["identity"], "ann")
+        self.assertEqual(self.api(token, f"/connections/{seen['name'].replace(' ', '%20')}", "DELETE")[0], 401)
+        self.assertEqual(self.api(token, "/connections/username/ann", "DELETE")[0], 204)
+        self.assertEqual(own.next(channel=0).name, "connection.close")
+        self.assertTrue(is_open(victim))
+
+    def test_operators_select_one_user_or_all_namesakes(self):
+        self.start_with_ann()
+        inside, outside = self.inside(), self.connect(self.token)
+        self.node.ctl("close_all_user_connections", "oauth2:ann", "bye")
+        self.assertEqual((outside.next(channel=0).name, is_open(inside)), ("connection.close", True))
+        outside = self.connect(self.token)
+        self.node.ctl("delete_user", "ann")
+        self.assertEqual((inside.next(channel=0).name, is_open(outside)), ("connection.close", True))
+        self.node.ctl("close_all_user_connections", "ann", "bye")
+        self.assertEqual(outside.next(channel=0).name, "connection.close")
+
+    def test_a_namesake_has_its_own_user_id_and_producers(self):
+        self.start_with_ann()
+        self.assertEqual([may_claim(self.connect(self.token), each) for each in ("ann", "oauth2:ann")], [False, True])
+        self.assertEqual([may_claim(self.connect(self.key.token(*SCOPES, sub=each)), each)
+                          for each in ("bob", "ldap:bob")], [True, False])
+        self.inside().ask("queue.declare", {"queue": "q", "durable": True})
+        stamp = {"x-warren-producer-id": Value("S", "p"), "x-warren-producer-sequence": Value("l", 1)}
+        for client in self.connect(self.token), self.inside(), self.inside():
+            client.publish_confirmed("q", [b"x"], headers=stamp)
+        self.assertEqual(len(self.inside().take_all("q")), 2)
+
+    def test_an_import_gives_nothing_to_an_internal_namesake(self):
+        self.start_with_ann()
+        token = self.key.token("tag:administrator")
+        self.assertEqual(self.api(token, "/definitions", "POST", {"vhosts": [{"name": "new"}]})[0], 204)
+        self.assertEqual([row["vhost"] for row in self.node.api("GET", "/users/ann/permissions")[1]], ["/"])
+
+    def test_external_users_have_default_limits_and_counts_of_their_own(self):
+        self.start_with_ann({"warren.external_user_limits.max_connections": 1})
+        self.node.ctl("set_user_limits", "ann", '{"max-connections": 2}')
+        self.connect(self.token)
+        self.assertEqual([self.enters(each) for each in (self.token, self.key.token(*SCOPES, sub="bob"))], [False, True])
+        self.assertTrue(all(is_open(self.inside()) for _ in range(2)))
+        self.node.ctl("add_user", "oauth2:ann", "")
+        self.node.ctl("set_user_limits", "oauth2:ann", '{"max-connections": 2}')
+        self.connect(self.token)
+        self.assertFalse(self.enters(self.token))
+
+    def test_tokens_without_the_name_claim_are_not_one_user(self):
+        self.start(**{"preferred_username_claims.1": "email"})
+        self.connect(self.key.token(*SCOPES, sub="1"))
+        self.assertEqual([len(self.api(self.key.token(*SCOPES, **claims), "/connections")[1])
+                          for claims in ({"sub": "1"}, {"sub": "2"}, {"email": "1"})], [1, 0, 0])
+        self.assert_refused(self.key.token(*SCOPES, sub=None), "names no user")
+
+
+class DirectoryTest(ldap_backend.LdapCase):
+    SPELLINGS = ["ann", "ANN", " ann", "\uff41nn"]
+
+    def test_all_spellings_are_one_user(self):
+        self.start(queries(vhost_access="""{'not', {equals, "${username}", "bob"}}"""))
+        for changes in {}, account("other_bind"), LOOKUP | ldap(dn_lookup_bind="anon"):
+            self.reload(changes)
+            clients = [self.client(name) for name in self.SPELLINGS]
+            self.assertEqual(running(self.node), ["ann"] * len(clients))
+            self.node.ctl("close_all_user_connections", "ann", "bye")
+            self.assertEqual({client.next(channel=0).name for client in clients}, {"connection.close"})
+            self.assertFalse(self.enters("Bob"))
+            for client in clients:
+                client.close()
+            await_that(lambda: self.node.rows("list_connections") == [], "the connections have ended")
+        self.node.ctl("add_user", "ann", "")
+        self.node.ctl("set_user_limits", "ann", '{"max-connections": 1}')
+        self.assertTrue(may_claim(self.client("Ann"), "Ann"))
+        self.assertEqual([name for name in self.SPELLINGS if self.enters(name)], [])
+
+    def test_the_user_of_a_pair_is_the_internal_user(self):
+        self.start({"auth_backends.1": None, "auth_backends.1.authn": "ldap", "auth_backends.1.authz": "internal"},
+                   {"users": [{"name": "Ann", "password": "inside", "tags": ["management"]}],
+                    "permissions": [permissions("Ann")]})
+        client = self.client("Ann", PASSWORD)
+        self.assertTrue(may_claim(client, "Ann"))
+        self.assertEqual(len(self.node.api("GET", "/connections", login=("Ann", "inside"))[1]), 1)
+        self.node.ctl("delete_user", "Ann")
+        self.assertEqual(client.next(channel=0).name, "connection.close")
+
+
+if __name__ == "__main__":
+    runner.main()
