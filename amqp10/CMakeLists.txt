@@ -1,7 +1,7 @@
 warren_library(
   NAME amqp10
   SOURCES sections.cc value.cc writer.cc
-  DEPS warren::amqp warren::base)
+  DEPS warren::amqp warren::base absl::function_ref)
 
 warren_test(
   NAME amqp10_tests

@@ -68,6 +68,19 @@ Properties Properties::Of(const Value& section) {
           fields.Next(), fields.Next(), fields.Next()};
 }
 
+bool VisitUserIds(std::string_view message, absl::FunctionRef<void(std::string_view)> visit) {
+  for (Decoder decoder(message); !decoder.AtEnd();) {
+    const std::optional<Value> value = decoder.Next();
+    const SectionRule* const rule = value ? RuleFor(value->Descriptor()) : nullptr;
+    if (rule == nullptr) return false;
+    if (rule->section != Section::kProperties) continue;
+    Elements fields = value->elements();
+    fields.Next();  // The message id.
+    if (const auto user_id = fields.Next().AsBytes()) visit(*user_id);
+  }
+  return true;
+}
+
 SectionsFault Sections::Parse(std::string_view message, Sections* sections) {
   *sections = Sections();
   const SectionRule* previous = nullptr;

@@ -6,6 +6,9 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
+
+#include "amqp/wire.h"
 #include "amqp10/value.h"
 #include "amqp10/writer.h"
 
@@ -86,5 +89,18 @@ struct Sections {
   std::string_view body;  // The encoded sections of the body.
   std::string_view bare;  // The encoded properties, application properties and body.
 };
+
+// Calls `visit` for the user-id in each section of properties, also if the sections are repeated or
+// out of order, which some clients accept. Stops and returns false at a malformed value.
+bool VisitUserIds(std::string_view message, absl::FunctionRef<void(std::string_view)> visit);
+
+// Returns whether the message is only a body in its usual encoding. Takes a few instructions.
+inline bool IsOneDataSection(std::string_view message) {
+  using std::string_view_literals::operator""sv;
+  if (message.size() < 5 || !message.starts_with("\x00\x53\x75"sv)) return false;
+  amqp::WireReader reader(message.substr(4));
+  if (message[3] == '\xa0') return reader.Octet() == message.size() - 5;
+  return message[3] == '\xb0' && message.size() >= 8 && reader.Long() == message.size() - 8;
+}
 
 }  // namespace warren::amqp10

@@ -7,7 +7,8 @@ warren_library(
 warren_library(
   NAME stream_protocol
   SOURCES connection.cc handshake.cc publishers.cc session.cc subscriptions.cc topology_requests.cc
-  DEPS warren::broker_clients warren::protocols warren::stream_codec absl::btree absl::strings)
+    user_id_check.cc
+  DEPS warren::amqp10 warren::broker_clients warren::protocols warren::stream_codec absl::btree absl::strings)
 
 warren_test(
   NAME stream_codec_tests

@@ -20,7 +20,8 @@ struct Config {
   // `unconfirmed_room_min` more.
   uint32_t unconfirmed_max = 50'000;
   uint32_t unconfirmed_room_min = 12'500;
-  uint32_t partitions_max = 1000;  // Of a new super stream.
+  uint32_t partitions_max = 1000;   // Of a new super stream.
+  bool refuses_unreadable = false;  // See UserIdCheck.
   // A client that does not answer ConsumerUpdate within this time is disconnected.
   absl::Duration answer_timeout = absl::Seconds(60);
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocols/stream/session.h"
+#include "protocols/stream/user_id_check.h"
 
 namespace warren::broker::stream_protocol {
 
@@ -155,10 +156,12 @@ Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
   uint64_t accepted = 0;
   uint64_t bytes = 0;
   std::vector<Run> refused;
+  UserIdCheck user_ids(&connection_);
   const bool is_valid = ReadEntries(frame, [&](StreamHandle::NewEntry& entry) {
     const size_t size = entry.entry.data.size();
     if (!refused.empty() || size > bytes_max ||
-        (entry.entry.sub_batch && !stream::IsAcceptable(entry.entry))) {
+        (entry.entry.sub_batch && !stream::IsAcceptable(entry.entry)) ||
+        !user_ids.Allows(entry.entry)) {
       return refused.push_back({.first = entry.id, .count = 1, .code = Code::kPreconditionFailed});
     }
     entry.reference = publisher.reference;
@@ -167,6 +170,9 @@ Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
     bytes += size;
     CountSize(&counters_, size);
   });
+  if (const Refusal& why = user_ids.refusal()) {  // The client only gets a code.
+    connection_.platform().registry->OnChannelError(connection_, 0, *why);
+  }
   publisher.published += accepted + refused.size();
   unconfirmed_ += accepted + refused.size();
   counters_.published += accepted;

@@ -45,6 +45,10 @@ void AddStreamKeys(Keys* keys) {
   keys->push_back(NumberKey(
       about("max_super_stream_partitions", "Maximum number of partitions of a new super stream."),
       place(&Stream::partitions_max), {.min = 1, .max = 10'000, .is_capped = true}));
+  keys->push_back(FlagKey({"warren.stream.refuse_unreadable", kSection,
+                           "true: refuse compressed sub-entries and messages that are not in the "
+                           "format of AMQP 1.0, because their user-id cannot be checked."},
+                          place(&Stream::refuses_unreadable)));
 }
 
 }  // namespace warren::server

@@ -9,7 +9,7 @@ from tests.harness import certificates, http_client, runner
 from tests.harness.definitions import permissions
 from tests.harness.ports import free_port
 from tests.harness.rabbitmq import RabbitMq
-from tests.harness.stream_client import FIRST, LAST, NEXT, StreamClient, blob, encode, u8, u16, u64
+from tests.harness.stream_client import FIRST, KEYS, LAST, NEXT, StreamClient, blob, encode, u8, u16, u64
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.stream_protocol.case import (AGAINST_RABBITMQ, EXISTS, ID_IN_USE, ID_UNKNOWN, NOT_AVAILABLE, NO_OFFSET,
@@ -361,6 +361,51 @@ class ProtocolTest(Case):
         self.client.subscribe(3, self.stream)
         self.assertRegex(http_client.request(self.node.metrics_port, "/metrics").body.decode(),
                          r'global_stream_error_subscription_id_already_exists_total{protocol="stream"} [1-9]')
+
+
+@only_warren
+class UserIdTest(Case):
+    BODY = b"\x00\x53\x75\xa0\x01x"
+
+    @staticmethod
+    def properties(user_id, descriptor=b"\x53\x73"):
+        return b"\x00" + descriptor + b"\xc0" + u8(len(user_id) + 4) + b"\x02\x40\xa0" + u8(len(user_id)) + user_id
+
+    def start(self, settings=None):
+        users = [{"name": "ann", "password": "ann"}, {"name": "relay", "password": "relay", "tags": ["impersonator"]}]
+        self.node = self.enterContext(Node(
+            settings=settings, streams=True,
+            definitions={"users": users, "permissions": [permissions(each["name"]) for each in users]}))
+        self.assertEqual(self.connect_to(self.node).code("create", "s", {}), OK)
+
+    def stores(self, user, entries):
+        """Returns for each entry whether it is confirmed."""
+        client = self.connect_to(self.node, (user, user))
+        self.assertEqual(client.code("declare_publisher", u8(1), "", "s"), OK)
+        for number, entry in enumerate(entries):
+            client.publish(1, {number: entry})
+        self.assertEqual(client.code("delete_publisher", u8(1)), OK)  # Follows all outcomes.
+        confirmed = set()
+        while any(key == KEYS["confirm"] for key, _, _ in client.unread):
+            confirmed |= set(client.confirms(1))
+        return [number in confirmed for number in range(len(entries))]
+
+    def test_only_an_impersonator_publishes_the_user_id_of_another_user(self):
+        self.start()
+        own, forged = (blob(self.properties(name) + self.BODY) for name in (b"ann", b"boss"))
+        allowed = [own, blob(self.BODY), blob(self.properties(b"")), blob(b"raw"), sub_batch(2, own + own),
+                   sub_batch(1, b"packed", compression=1)]
+        refused = [forged, sub_batch(2, own + forged), blob(self.BODY + self.properties(b"boss")),
+                   blob(self.properties(b"ann") + self.properties(b"boss")),
+                   blob(self.properties(b"boss", b"\xa3\x14amqp:properties:list"))]
+        self.assertEqual(self.stores("ann", allowed + refused), [True] * len(allowed) + [False] * len(refused))
+        self.assertEqual(self.stores("relay", refused), [True] * len(refused))
+
+    def test_unreadable_entries_can_be_refused(self):
+        self.start({"warren.stream.refuse_unreadable": "true"})
+        entries = [blob(self.BODY), blob(b"raw"), sub_batch(1, b"packed", compression=1), sub_batch(1, blob(b"raw"))]
+        self.assertEqual(self.stores("ann", entries), [True, False, False, False])
+        self.assertEqual(self.stores("relay", entries), [True] * 4)
 
 
 @only_warren
