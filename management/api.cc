@@ -189,7 +189,7 @@ net::HttpAdmission Api::Admit(const net::HttpRequest& head) const {
   }
   std::optional<net::HttpAdmission> admission;
   const auto admit = [&](const Route& route, Request& request) {
-    admission = {.body_bytes_max = BodyBytesMax(route), .user = request.caller.user};
+    admission = {.body_bytes_max = BodyBytesMax(route), .user = request.caller.identity};
     return Empty(204);
   };
   std::string methods;
