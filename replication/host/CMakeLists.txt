@@ -4,6 +4,7 @@ warren_library(
     config.cc
     dispatcher.cc
     entry_reader.cc
+    entry_sizes.cc
     fetch_message.cc
     fetcher.cc
     removed_groups.cc
@@ -44,6 +45,7 @@ warren_test(
   SOURCES
     append_timer_test.cc
     election_rate_limiter_test.cc
+    entry_sizes_test.cc
     fetch_rate_limiter_test.cc
     fetch_message_test.cc
     fetcher_test.cc

@@ -186,6 +186,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
                          absl::StrCat("group ", id_.value()));
   protocol_ = sealed.protocol;
   copy_version_ = sealed.copy_version;
+  entry_sizes_ = sealed.entry_sizes;
   legacy_.reset();
   if (!sealed.legacy.empty())
     legacy_ =

@@ -22,6 +22,7 @@
 #include "raft/output.h"
 #include "replication/host/config.h"
 #include "replication/host/election_back_off.h"
+#include "replication/host/entry_sizes.h"
 #include "replication/host/fetcher.h"
 #include "replication/host/group_ports.h"
 #include "replication/host/group_spec.h"
@@ -172,6 +173,9 @@ class Group final : public GroupHandle {
   std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
   // Up to last_applied(). During StateMachine::Apply(), it includes that entry.
   const History& history() const { return history_; }
+  // Of a queue or its copy. Snapshots lower the bound, and the caller may do so in between. Entries
+  // from snapshots before kProtocolTenants are missing.
+  EntrySizes& entry_sizes() { return entry_sizes_; }
   // The highest Ticket::version of the applied requests.
   uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
   // The time from proposing to applying a recent entry, measured while this member led.
@@ -370,6 +374,7 @@ class Group final : public GroupHandle {
   raft::EntryHead applied_;  // The last entry that the machine has applied.
   raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.
   History history_;
+  EntrySizes entry_sizes_;
   absl::Status fault_;
   bool removed_ = false;
 

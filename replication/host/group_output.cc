@@ -288,6 +288,8 @@ void Group::Apply() {
     recent_.PushBack({.index = entry.id.index, .bytes = bytes});
     recent_bytes_ += bytes;
     bytes_since_snapshot_ += bytes;
+    if (kind_ == GroupKind::kQueue || kind_ == GroupKind::kQueueCopy)
+      entry_sizes_.Add(entry.id.index, bytes);
   }
   if (timed_.index != raft::Index() && timed_.index <= applied_.id.index) {
     commit_time_ = ports_->clock().Now() - std::exchange(timed_, {}).proposed;

@@ -23,6 +23,7 @@ constexpr uint8_t kStateWithResults = 3;
 constexpr uint8_t kStateWithHistory = 4;
 constexpr uint8_t kStateWithCopyVersion = 5;
 constexpr uint8_t kStateWithLegacy = 6;
+constexpr uint8_t kStateWithEntrySizes = 7;
 constexpr size_t kCompressedFrom = size_t{64} << 10;
 constexpr int kCompressionLevel = 1;     // Fast, because the shard waits meanwhile.
 constexpr size_t kBlockHeaderBytes = 3;  // Defined by the zstd format.
@@ -158,8 +159,15 @@ base::Bytes AddLegacy(base::Bytes sealed, raft::Index index, std::string_view le
   return AddPart(kStateWithLegacy, part, std::move(sealed));
 }
 
+base::Bytes AddEntrySizes(base::Bytes sealed, const EntrySizes& sizes) {
+  return AddPart(kStateWithEntrySizes, sizes.Encode(), std::move(sealed));
+}
+
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   base::Bytes rest = state;
+  WARREN_ASSIGN_OR_RETURN(const base::Bytes size_bytes, TakePart(kStateWithEntrySizes, &rest));
+  std::optional<EntrySizes> sizes = EntrySizes::Decode(size_bytes.view());
+  if (!sizes) return Damaged("the sizes of entries in a snapshot's state are invalid");
   WARREN_ASSIGN_OR_RETURN(const base::Bytes legacy, TakePart(kStateWithLegacy, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes copy_version, TakePart(kStateWithCopyVersion, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes history_bytes, TakePart(kStateWithHistory, &rest));
@@ -173,6 +181,8 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
     opened.legacy_index = raft::Index(*index);
     opened.legacy = base::Bytes::Copy(reader.rest());
   }
+  if (!size_bytes.empty()) opened.protocol = kProtocolTenants;
+  opened.entry_sizes = *std::move(sizes);
   opened.results = results;
   opened.copy_version = base::Reader(copy_version.view()).Varint64().value_or(0);
   opened.history = *std::move(history);

@@ -11,6 +11,7 @@
 #include "base/bytes_chain.h"
 #include "raft/recovered.h"
 #include "raft/snapshot.h"
+#include "replication/host/entry_sizes.h"
 #include "replication/protocol/history.h"
 #include "replication/protocol/types.h"
 
@@ -48,6 +49,8 @@ base::Bytes AddCopyVersion(base::Bytes sealed, uint64_t version);
 // Adds a legacy (see Group::Become()) and its entry to any of these results. Requires:
 // kProtocolMirroredQueues.
 base::Bytes AddLegacy(base::Bytes sealed, raft::Index index, std::string_view legacy);
+// Adds the sizes to any of these results, unless they are empty. Requires: kProtocolTenants.
+base::Bytes AddEntrySizes(base::Bytes sealed, const EntrySizes& sizes);
 struct KindAndState {
   GroupKind kind = GroupKind::kQueue;
   uint32_t protocol = 0;  // The first version of the protocol with this format.
@@ -58,6 +61,7 @@ struct KindAndState {
   uint64_t copy_version = 0;
   raft::Index legacy_index = {};
   base::Bytes legacy = {};
+  EntrySizes entry_sizes = {};
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);

@@ -76,6 +76,7 @@ raft::SnapshotRef Group::TakeSnapshot() {
   if (from > terms_.first()) terms_.DropBefore(from);
   snapshot->terms = terms_;
   if (legacy_ != nullptr && image.live.Rank(legacy_->first.value()) == 0) legacy_.reset();
+  entry_sizes_.KeepOnly(image.live);
   snapshot->live = std::move(image.live);
   const uint32_t protocol = std::max(protocol_, ports_->protocol());
   snapshot->state = SealState(kind_, image.state, protocol);
@@ -100,6 +101,8 @@ raft::SnapshotRef Group::TakeSnapshot() {
       applied_.id.index < legacy_->first + kLegacyStoredEntries &&
       state_bytes_ + legacy_->second.size() <= config_.state_bytes_max)
     snapshot->state = AddLegacy(std::move(snapshot->state), legacy_->first, legacy_->second.view());
+  if (protocol >= kProtocolTenants)
+    snapshot->state = AddEntrySizes(std::move(snapshot->state), entry_sizes_);
   if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
   return snapshot;
 }

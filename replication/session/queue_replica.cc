@@ -91,9 +91,13 @@ void QueueReplica::RenewSettlement() {
 }
 
 StateMachine::Image QueueReplica::TakeImage() {
-  Image image{.live = machine_.LiveEntries(), .state = machine_.TakeSnapshot().Serialize()};
-  if (leader_) leader_->AddClaims(&image.live);
-  return image;
+  return {.live = NeededEntries(), .state = machine_.TakeSnapshot().Serialize()};
+}
+
+base::IntervalSet QueueReplica::NeededEntries() const {
+  base::IntervalSet entries = machine_.LiveEntries();
+  if (leader_) leader_->AddClaims(&entries);
+  return entries;
 }
 
 bool QueueReplica::HasClaims() const { return leader_ != nullptr && leader_->HasClaims(); }

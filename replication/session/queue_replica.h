@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
+#include "base/interval_set.h"
 #include "queue/command.h"
 #include "queue/effect.h"
 #include "queue/machine.h"
@@ -90,6 +91,7 @@ class QueueReplica final : public StateMachine {
   // Answers of the DeadLetterSink. Ignored while this member does not lead.
   void ConfirmDeadLetters(queue::ConfirmDeadLetters answers);
 
+  base::IntervalSet NeededEntries() const;  // Image::live, without the cost of the state.
   const queue::Machine& machine() const { return machine_; }
   queue::Machine& mutable_machine() { return machine_; }  // Requires: it has no group.
   // Number of entries that this version cannot decode. They have no effect.
