@@ -129,6 +129,7 @@ void Shard::Settle(Slot& slot) {
   Group& group = *slot.group;
   const GroupId id = group.group();
   if (watcher_ != nullptr) watcher_->OnChanged(id);
+  if (collects_changes_ && !std::exchange(slot.has_changed, true)) changed_.push_back(id);
   if (const bool awake = group.WantsTick(); awake != slot.awake) {
     slot.awake = awake;
     if (awake) {
@@ -198,6 +199,8 @@ void Shard::MeetDeadlines() {
     // The session then requests a flush, which determines its next deadline.
     slot.session->Advance();
   }
+  while (!timers_.empty() && timers_.begin()->first <= now)
+    timers_.extract(timers_.begin()).mapped()();
 }
 
 void Shard::HoldElections() {
@@ -228,6 +231,7 @@ std::optional<base::MonotonicTime> Shard::NextWakeup() const {
     if (at.has_value() && (!first.has_value() || *at < *first)) first = at;
   };
   if (!awake_.empty() || !stuck_.empty()) consider(next_tick_);
+  if (!timers_.empty()) consider(timers_.begin()->first);
   consider(deadlines_.Next());
   consider(pump_deadlines_.Next());
   consider(fetch_budget_.NextDeadline());
@@ -373,6 +377,7 @@ void Shard::Erase(GroupId group) {
   awake_.erase(group);
   stuck_.erase(group);
   groups_.erase(found);
+  if (collects_changes_) changed_.push_back(group);
   if (watcher_ != nullptr) watcher_->OnChanged(group);
 }
 

@@ -178,6 +178,15 @@ class Shard final : public GroupPorts, public SessionHost {
 
   void SetWatcher(GroupWatcher* watcher) { watcher_ = watcher; }  // Borrows it. May be null.
 
+  // From now on, the shard collects the groups that may have changed in any way, or are gone.
+  void CollectChanges();
+  std::vector<GroupId> TakeChanges();
+
+  // Calls the task at the start of a pass, not before `at`.
+  void CallAt(base::MonotonicTime at, absl::AnyInvocable<void()> task) {
+    timers_.emplace(at, std::move(task));
+  }
+
   // Sets the version of formats that this shard writes: all nodes must support it.
   void UseProtocol(uint32_t version) { protocol_ = version; }
 
@@ -255,7 +264,8 @@ class Shard final : public GroupPorts, public SessionHost {
     bool awake = false;
     bool stuck = false;
     bool leads = false;
-    bool is_leaving = false;  // LeaveGroup() waits for an answer.
+    bool has_changed = false;  // It is in changed_.
+    bool is_leaving = false;   // LeaveGroup() waits for an answer.
     size_t waiting_bytes = 0;
     // The log time at which the group must be called, and the earliest time on this node's clock at
     // which log time can reach it.
@@ -327,6 +337,9 @@ class Shard final : public GroupPorts, public SessionHost {
   absl::btree_set<GroupId> awake_;
   absl::btree_set<GroupId> stuck_;
   uint64_t role_changes_ = 0;
+  bool collects_changes_ = false;
+  std::vector<GroupId> changed_;
+  std::multimap<base::MonotonicTime, absl::AnyInvocable<void()>> timers_;
   DeadlineQueue<GroupId> deadlines_;
   DeadlineQueue<GroupId> pump_deadlines_;
   base::MonotonicTime next_tick_;

@@ -433,4 +433,21 @@ void Shard::OnNewRoute(const Route& route, bool was_trusted) {
   Announce(route.to, NodeNews::kBroken, Incarnation());
 }
 
+// ---- Groups that the items have changed
+
+void Shard::CollectChanges() {
+  collects_changes_ = true;
+  for (auto& [id, slot] : groups_) {
+    if (!std::exchange(slot.has_changed, true)) changed_.push_back(id);
+  }
+}
+
+std::vector<GroupId> Shard::TakeChanges() {
+  for (const GroupId id : changed_) {
+    if (const auto found = groups_.find(id); found != groups_.end())
+      found->second.has_changed = false;
+  }
+  return std::exchange(changed_, {});
+}
+
 }  // namespace warren::replication
