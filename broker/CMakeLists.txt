@@ -18,12 +18,14 @@ warren_library(
     majority_recovery.cc
     maintenance.cc
     local_client.cc
+    quota_meter.cc
     requests.cc
     partition_handler.cc
     member_list.cc
     server_properties.cc
     shard_broker.cc
     shard_queue_events.cc
+    shard_quotas.cc
     shard_report.cc
     shard_sites.cc
     standalone_transport.cc

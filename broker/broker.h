@@ -113,6 +113,12 @@ class Broker {
   std::vector<MemberView> ListMembers();  // Empty if the node is not clustered.
   uint64_t connections() const { return core_->shared().counts.sockets(); }
 
+  // The use of these in the whole cluster is known here without asking other nodes.
+  VhostQuotas& quotas() { return core_->shared().quotas; }
+  uint64_t ConnectionsIn(std::string_view vhost) const {
+    return core_->shared().counts.InVhost(vhost);
+  }
+
   // Runs the task on the catalog's shard; see broker/sites/site_host.h.
   void WithSites(absl::FunctionRef<void(SiteHost&)> task);
   // Returns the cluster's wall clock minus its log clock. Must not be called on a shard.

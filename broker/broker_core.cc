@@ -30,6 +30,7 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
   shared_.catalog = &catalog_;
   shared_.reconciler = &queues_;
   shared_.clock = platform.clock;
+  shared_.quotas.context().clock = platform.clock;
   const TopologyFn topology = [this] { return publisher_.Get(); };
   shared_.authenticator = std::make_unique<Authenticator>(
       config->auth_chains ? config->auth_chains(topology)

@@ -13,10 +13,10 @@ void ExchangeHistory::Note(const cluster::Exchange& exchange, RecentMessage mess
 }
 
 void ExchangeHistory::OnChanges(const Topology& topology, std::span<const cluster::Change> changes,
-                                QueueHandles* handles) {
+                                QueueHandles* handles, QuotaMeter* meter) {
   for (const cluster::Change& change : changes) {
     if (const auto* added = std::get_if<cluster::BindingAdded>(&change)) {
-      OnBound(topology, *added->binding, handles);
+      OnBound(topology, *added->binding, handles, meter);
     } else if (const auto* gone = std::get_if<cluster::ExchangeGone>(&change)) {
       history_.Forget(gone->exchange->vhost, gone->exchange->name);
     }
@@ -24,7 +24,7 @@ void ExchangeHistory::OnChanges(const Topology& topology, std::span<const cluste
 }
 
 void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& binding,
-                              QueueHandles* handles) {
+                              QueueHandles* handles, QuotaMeter* meter) {
   if (binding.kind != cluster::DestinationKind::kQueue) return;
   const auto* messages = history_.Find(binding.vhost, binding.source);
   const VhostView* vhost = topology.FindVhost(binding.vhost);
@@ -35,8 +35,9 @@ void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& 
   for (const RecentMessage& recent : *messages) {
     queue::NewMessage message = recent.message;
     base::BytesChain content = recent.content;
-    // Like all deliveries of the history, this is not guaranteed: if the queue has no room, the
-    // rest is skipped.
+    // Like all deliveries of the history, this is not guaranteed: if the queue or its vhost has no
+    // room, the rest is skipped.
+    if (!meter->TryReserve(**queue, content.size(), Overdraft::kNone)) return;
     if (!handle->Publish(nullptr, {}, std::move(message), std::move(content))) return;
   }
 }

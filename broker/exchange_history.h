@@ -4,6 +4,7 @@
 #include <span>
 
 #include "broker/ports/queue_handle.h"
+#include "broker/quota_meter.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/change.h"
@@ -19,10 +20,11 @@ class ExchangeHistory {
   void Note(const cluster::Exchange& exchange, RecentMessage message);
   // Call when `topology` contains the changes.
   void OnChanges(const Topology& topology, std::span<const cluster::Change> changes,
-                 QueueHandles* handles);
+                 QueueHandles* handles, QuotaMeter* meter);
 
  private:
-  void OnBound(const Topology& topology, const cluster::Binding& binding, QueueHandles* handles);
+  void OnBound(const Topology& topology, const cluster::Binding& binding, QueueHandles* handles,
+               QuotaMeter* meter);
 
   RecentHistory history_;
 };

@@ -118,7 +118,8 @@ class LocalClient::Channel final : public ClientChannel {
       publisher().SendConfirms(
           [](uint64_t, bool) {},
           [this](uint64_t, bool) {
-            Fail(amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, "a queue refused the message"));
+            Fail(held_back_.value_or(
+                amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, "a queue refused the message")));
           });
       if (!outgoing_.empty() || publisher().confirms().undecided() > 0) return;
       std::exchange(confirmed_, nullptr)(std::nullopt);
@@ -152,6 +153,10 @@ class LocalClient::Channel final : public ClientChannel {
         absl::StrCat("publishers are blocked: the standby is too far behind for queue '",
                      queues.front()->name, "'; see `warrenctl standby status`"));
   }
+  void OnRefusedByQuota(const QuotaWait& why) override {
+    held_back_ =
+        amqp::Refuse(amqp::ReplyCode::kResourceError, client().quota()->WhyStopped(why.cause));
+  }
   void OnAccessDecided() override { OnRoom(); }
   void OnReturned(const MessageHead&, const base::Bytes&) override {
     shared_.Update([this] { shared_.is_routed = false; });
@@ -180,8 +185,9 @@ class LocalClient::Channel final : public ClientChannel {
 class LocalClient::Connection final : public ClientContext {
  public:
   Connection(const ClientPlatform* platform, uint64_t id, Peer peer, Shared* shared)
-      : ClientContext(platform, id, std::move(peer),
-                      {.name = "Direct", .version = "0-9-1", .label = "amqp091"}),
+      : ClientContext(
+            platform, id, std::move(peer),
+            {.name = "Direct", .version = "0-9-1", .label = "amqp091", .is_request = true}),
         shared_(*shared) {}
 
   void Open(PrincipalPointer principal, const std::string& vhost, std::shared_ptr<Auditor> auditor,
@@ -203,6 +209,12 @@ class LocalClient::Connection final : public ClientContext {
       return std::nullopt;
     return amqp::Refuse(amqp::ReplyCode::kResourceError,
                         absl::StrCat("publishers are blocked: ", alarm()));
+  }
+  Refusal CheckRates(const Channel::Outgoing& message) const {
+    const QuotaWait wait =
+        quota()->DelayOf(MessageDemand(1, message.properties.size() + message.body.size()));
+    if (wait.time <= kRequestDelayMax) return std::nullopt;
+    return amqp::Refuse(amqp::ReplyCode::kResourceError, quota()->WhyStopped(wait.cause));
   }
   void Disconnect(std::string_view reason) override {
     shared_.Fail(amqp::Refuse(amqp::ReplyCode::kConnectionForced, reason));
@@ -290,6 +302,8 @@ void LocalClient::Publish(std::string exchange, std::string routing_key,
                             .body = base::BytesChain(std::move(body))};
   Post([shared = shared_.get(), message = std::move(message)](Channel& channel) mutable {
     if (const Refusal refusal = shared->connection->CheckAlarm()) return channel.Fail(*refusal);
+    if (const Refusal refusal = shared->connection->CheckRates(message))
+      return channel.Fail(*refusal);
     channel.Publish(std::move(message));
   });
 }

@@ -180,6 +180,7 @@ void ShardBroker::Begin(Shard* shard) {
       shard, [this](GroupId group) { return FindQueue(group); },
       [this] { return shared_->node->Reachability(); });
   BeginNodeTasks();
+  BeginQuotas();
   BeginSites();
   BeginEvents();
   BeginClients();
@@ -232,6 +233,7 @@ void ShardBroker::BeginClients() {
   platform_.shard = number_;
   shard_->SetNoteTaker([this](replication::NodeId from, const base::Bytes& note) {
     if (TakeCountNote(from, note, &shared_->counts) || flow_source_->TakeNote(from, note)) return;
+    if (shared_->quotas.OnNote(from, note.view())) return;
     if (const auto reply = ParseReplyNote(note)) OnReply(reply->first, reply->second);
   });
 }
@@ -292,6 +294,7 @@ void ShardBroker::Tick() {
   directory_->Tick();
   replica_reconciler_->Tick();
   flow_source_->Tick();
+  if (serves_) quota_meter_->Tick();
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
   shared_->reconciler->Tick();
@@ -303,6 +306,7 @@ void ShardBroker::Tick() {
   const uint64_t disk_free = seen.resources.disk_free;
   members_->SetDiskRoom(disk_free - std::min(disk_free, seen.limits.disk_free_min));
   members_->Tick(seen.alarms);
+  SetDefaultMemoryQuota(seen);
   replacer_->Tick();
   remover_->Tick();
 }
@@ -339,6 +343,7 @@ void ShardBroker::BeginNodeTasks() {
       .want_disk_space = [this](bool wanted) { shared_->node->WantDiskSpace(wanted); },
       .on_alarms =
           [this](const Alarms& before, const Alarms& now) {
+            shared_->quotas.context().has_memory_alarm = now.memory;
             event_publisher_.OnAlarms(before, now);
             members_->Tick(now);  // Tells the clients of all shards.
           },
@@ -384,6 +389,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   members_->FollowProtocol();
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
   RefuseConfirmsOfLostQueues(changes);
+  FollowQuotas(changes);
   sites_->OnChanges(changes);
   if (before->site().role != followed_->site().role) {
     OnAllShards([](ShardBroker& each) { each.FollowSite(); });
@@ -391,7 +397,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   // Dead letters also wait for the end of a switchover.
   if (before->HasRestores() || before->site().version != followed_->site().version)
     OnAllShards([](ShardBroker& each) { each.dead_letters_.OnRestoreProgress(); });
-  history_.OnChanges(*topology_->Current(), changes, handles_.get());
+  history_.OnChanges(*topology_->Current(), changes, handles_.get(), quota_meter_.get());
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());
   auto news = std::make_shared<std::vector<cluster::Change>>();
   for (const cluster::Change& change : changes) {
@@ -445,6 +451,7 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
 void ShardBroker::OnQueues(std::vector<QueueNews> news) {
   for (QueueNews& each : news) {
     const GroupId group = each.queue->group;
+    quota_meter_->OnQueueChanged(group);
     if (each.gone) {
       queues_.erase(group);
     } else {
@@ -467,33 +474,6 @@ void ShardBroker::CheckOwner(const cluster::ExclusiveOwner& owner) {
 std::shared_ptr<const cluster::Queue> ShardBroker::FindQueue(GroupId group) const {
   const auto found = queues_.find(group);
   return found == queues_.end() ? nullptr : found->second;
-}
-
-void ShardBroker::BeginDeadLetters() {
-  serves_ = true;
-  FollowSite();
-  if (shared_->catalog->shard() == number_) {
-    event_publisher_.OnChanges(topology_->Current(), {}, /*leads=*/false);
-  }
-  dead_letters_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
-                         return topology_->Current();
-                       },
-                       .handles = handles_.get(),
-                       .router = router_.get(),
-                       .counters = &counters_,
-                       .find_queue = [this](GroupId group) { return FindQueue(group); },
-                       .answer =
-                           [this](GroupId group, queue::ConfirmDeadLetters answers) {
-                             AnswerDeadLetters(group, std::move(answers));
-                           },
-                       .wall_now =
-                           [this] {
-                             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
-                             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
-                           },
-                       .now = [this] { return shard_->Now(); },
-                       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-                       .logger = logger_});
 }
 
 }  // namespace warren::broker

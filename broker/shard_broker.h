@@ -39,12 +39,14 @@
 #include "broker/limits/connection_counts.h"
 #include "broker/limits/login_throttle.h"
 #include "broker/limits/resource_monitor.h"
+#include "broker/limits/vhost_quotas.h"
 #include "broker/ports/latencies.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/peer.h"
 #include "broker/ports/platform.h"
 #include "broker/publishing/message_router.h"
 #include "broker/queues/session_handles.h"
+#include "broker/quota_meter.h"
 #include "broker/reply_consumers.h"
 #include "broker/totals.h"
 #include "replication/session/queue_events.h"
@@ -76,6 +78,7 @@ struct SharedState {
   std::function<absl::StatusOr<Resources>()> read_resources;
   std::vector<ShardBroker*> shards;  // By number.
   ConnectionCounts counts;
+  VhostQuotas quotas;
   LoginThrottle logins;
   ReplyConsumers replies;
   AlarmState alarms;
@@ -197,6 +200,11 @@ class ShardBroker {
   void BeginClients();
   bool AdmitSocket();
   void BeginEvents();
+  void BeginQuotas();
+  void StartQuotas();
+  void FollowQuotas(std::span<const cluster::Change> changes);
+  void WakeAllMeters();
+  void SetDefaultMemoryQuota(const AlarmState::Seen& seen);
   void BeginSites();
   void FollowSite();
   void RefuseConfirmsOfLostQueues(std::span<const cluster::Change> changes);
@@ -216,6 +224,7 @@ class ShardBroker {
   std::unique_ptr<CatalogDirectory> directory_;
   std::unique_ptr<ReplicaReconciler> replica_reconciler_;
   std::unique_ptr<FlowSource> flow_source_;
+  std::unique_ptr<QuotaMeter> quota_meter_;
   DeadLetterPublisher dead_letters_;
   bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.

@@ -1,4 +1,5 @@
 // ShardBroker: the dead letters and other events of the shard's queues.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -109,6 +110,40 @@ void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
                       [reconciler = shared_->reconciler, group = queue.group](Shard&) {
                         reconciler->DeleteIfUnused(group);
                       });
+}
+
+void ShardBroker::BeginDeadLetters() {
+  serves_ = true;
+  FollowSite();
+  StartQuotas();
+  if (shared_->catalog->shard() == number_) {
+    event_publisher_.OnChanges(topology_->Current(), {}, /*leads=*/false);
+  }
+  dead_letters_.Begin(
+      {.topology = [this]() -> const std::shared_ptr<const Topology>& {
+         return topology_->Current();
+       },
+       .handles = handles_.get(),
+       .router = router_.get(),
+       .counters = &counters_,
+       .find_queue = [this](replication::GroupId group) { return FindQueue(group); },
+       .answer =
+           [this](replication::GroupId group, queue::ConfirmDeadLetters answers) {
+             AnswerDeadLetters(group, std::move(answers));
+           },
+       .wall_now =
+           [this] {
+             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
+             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
+           },
+       .now = [this] { return shard_->Now(); },
+       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
+       .logger = logger_,
+       .quotas = &shared_->quotas,
+       .try_reserve =
+           [this](const cluster::Queue& queue, uint64_t bytes) {
+             return quota_meter_->TryReserve(queue, bytes, Overdraft::kDeadLetters);
+           }});
 }
 
 }  // namespace warren::broker

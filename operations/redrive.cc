@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 
 #include "base/status_macros.h"
+#include "broker/limits/vhost_quota.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/platform.h"
@@ -43,6 +44,7 @@ constexpr uint64_t kEpochMax = 1000;
 constexpr char kIsMissing[] = "the queue does not exist; declare it again";
 constexpr char kIsFull[] = "the queue is full; repeat the redrive later, or with a lower rate";
 constexpr char kIsSilent[] = "the queue does not answer; repeat the redrive when it is available";
+constexpr char kIsAtQuota[] = "the vhost has reached a quota; raise it, or consume messages first";
 constexpr char kIsStream[] = "the queue is a stream now";
 constexpr char kIsSelf[] = "the messages are in this queue already";
 constexpr char kHasNoProducer[] = "the queue has reached its limit of producers";
@@ -214,6 +216,7 @@ class Redriver {
     if (request_.has_rate()) {
       count = std::min(count, std::max<uint64_t>(request_.rate() / kStepsPerSecond, 1));
     }
+    if (!target_) count = CountWithinQuota(count);  // No quota stops a restore.
     std::map<std::pair<std::string, uint64_t>, std::vector<Letter>> by_producer;
     for (; count > 0; --count, selected_.pop_front()) {
       Selected& next = selected_.front();
@@ -229,6 +232,31 @@ class Redriver {
                      (context_.clock.Now() - begun));
     }
     fed_at_ = context_.clock.Now();
+  }
+
+  // Returns how many of the next `count` letters may be published now. They are removed from their
+  // queue afterwards, so they need room only for a moment.
+  uint64_t CountWithinQuota(uint64_t count) {
+    const auto quota = context_.broker.quotas().Find(queue_->vhost);
+    if (quota == nullptr || !quota->limits_publishers()) return count;
+    broker::QuotaWait wait;
+    uint64_t fitting = 0;
+    for (uint64_t bytes = 0; fitting < count; ++fitting, turn_ = {}) {
+      const size_t size = selected_[fitting].letter.copy.content.size();
+      wait = quota->HasRoomFor(bytes += size, broker::Overdraft::kConsumer)
+                 ? quota->Await(broker::MessageDemand(1, size), &turn_)
+                 : broker::QuotaWait{.time = absl::InfiniteDuration()};
+      if (wait) break;
+    }
+    if (fitting > 0 || !wait) return fitting;
+    if (wait.is_endless()) {
+      Block(selected_.front().source, kIsAtQuota, 1);
+      selected_.pop_front();
+      turn_ = {};
+    } else {
+      absl::SleepFor(kStarvedPause);
+    }
+    return 0;
   }
 
   // Requires: the letters belong to one block.
@@ -345,6 +373,7 @@ class Redriver {
   MessageMover mover_;
   std::deque<Selected> selected_;               // Taken, and not published yet.
   std::map<std::string, const char*> blocked_;  // The obstacles of source queues.
+  broker::RateTurn turn_;                       // Of the first selected letter.
   base::MonotonicTime fed_at_;                  // When the redrive last had messages to work on.
 };
 

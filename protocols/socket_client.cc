@@ -24,8 +24,30 @@ void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
   const bool had_room = TakesMessages();
   const bool was_full = OutputIsFull();
   unwritten_ = left;
+  ChargeBuffers();
+  if (left > 0) AbortIfOverQuota();
   if (was_full && !OutputIsFull()) Resume();
   if (!had_room && TakesMessages()) ResumeDeliveries();
+}
+
+void SocketClient::OnBuffersChanged(size_t bytes) {
+  const bool grows = bytes > buffers_.bytes();
+  if (buffers_.quota() == nullptr)
+    buffers_ = QuotaCharge(quota(), VhostQuota::Gauge::kSocketBuffers);
+  buffers_.Set(bytes);
+  if (grows && (unwritten_ > 0 || kept_input_ >= kChargeStepBytes)) AbortIfOverQuota();
+}
+
+// The client is too slow for its buffers. A regular close would wait behind them. Links within
+// this process have no local port, and limit their own memory.
+void SocketClient::AbortIfOverQuota() {
+  if (is_aborted_ || buffers_.bytes() == 0 || peer().local_port == 0) return;
+  if (!buffers_.IsFarBeyondMemory()) return;
+  is_aborted_ = true;
+  platform().registry->OnConnectionError(
+      *this,
+      amqp::Refuse(amqp::ReplyCode::kResourceError, quota()->WhyStopped(Quota::kMemoryBytes)));
+  Wake();
 }
 
 // Consumers may get more credit.

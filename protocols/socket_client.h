@@ -27,7 +27,8 @@ class SocketClient : public net::Conversation, public ClientContext {
 
   void TakeOutput(base::BytesChain* out, size_t bytes_max) final;
   void OnWritten(size_t bytes, size_t left) final;
-  bool IsBlocked() const final { return is_blocked(); }
+  bool IsBlocked() const final { return is_told_blocked(); }
+  bool IsAborted() const final { return is_aborted_; }
   bool IsOpen() const final { return has_entered(); }
   std::optional<base::MonotonicTime> NextDeadline() const final;
   void OnDeadline(base::MonotonicTime now) final;
@@ -54,8 +55,13 @@ class SocketClient : public net::Conversation, public ClientContext {
   virtual void ResumeDeliveries();   // TakesMessages() has become true.
 
   void Wake() final { wake_(); }
-  void BeginFlush() { is_dirty_ = false; }
-  void NoteInput(size_t consumed_bytes) {
+  void BeginFlush() {
+    is_dirty_ = false;
+    ChargeBuffers();
+  }
+  // `kept_bytes` is the memory that the socket needs for the rest of the input.
+  void NoteInput(size_t consumed_bytes, size_t kept_bytes) {
+    kept_input_ = kept_bytes;
     has_heard_ = true;
     received_bytes_ += consumed_bytes;
   }
@@ -80,10 +86,19 @@ class SocketClient : public net::Conversation, public ClientContext {
     std::optional<base::MonotonicTime> next;
   };
   size_t unsent_bytes() const { return output_.size() + unwritten_; }
+  static constexpr size_t kChargeStepBytes = 32 << 10;  // So small messages cost nothing.
+  void ChargeBuffers() {
+    const size_t bytes = (unsent_bytes() + kept_input_) / kChargeStepBytes * kChargeStepBytes;
+    if (bytes != buffers_.bytes()) OnBuffersChanged(bytes);
+  }
+  void OnBuffersChanged(size_t bytes);
+  void AbortIfOverQuota();
 
   absl::AnyInvocable<void()> wake_;
   OutputQueue output_;
   size_t unwritten_ = 0;  // Taken, and not written yet.
+  size_t kept_input_ = 0;
+  QuotaCharge buffers_;
   uint64_t received_bytes_ = 0;
   uint64_t sent_bytes_ = 0;
   HeartbeatTimer send_timer_;
@@ -94,6 +109,7 @@ class SocketClient : public net::Conversation, public ClientContext {
   bool has_sent_ = false;  // Since the last check, like has_heard_.
   bool has_heard_ = true;
   bool is_dirty_ = false;
+  bool is_aborted_ = false;
 };
 
 }  // namespace warren::broker

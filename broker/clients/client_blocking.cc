@@ -19,14 +19,20 @@ void ClientContext::SetBlocked(std::string_view reason) {
 }
 
 void ClientContext::Block(std::string_view reason) {
-  if (std::exchange(is_blocked_, true)) return;
+  is_blocked_ = true;
+  Announce(reason);
+}
+
+void ClientContext::Announce(std::string_view reason) {
+  if (std::exchange(is_told_blocked_, true)) return;
   platform_.registry->OnBlocked(*this, reason);
   OnBlocked(reason);
 }
 
 void ClientContext::MaybeUnblock() {
   if (!alarm_.empty() || awaits_standby()) return;
-  if (std::exchange(is_blocked_, false)) OnBlocked("");
+  is_blocked_ = false;
+  if (!at_quota_ && std::exchange(is_told_blocked_, false)) OnBlocked("");
   Wake();
 }
 

@@ -9,6 +9,7 @@
 #include "broker/access/user_names.h"
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
+#include "broker/ports/stream_handle.h"
 #include "broker/publishing/reply_to.h"
 #include "broker/topology/migrating_queue.h"
 #include "cluster/access/fingerprint.h"
@@ -55,7 +56,8 @@ ClientChannel::ClientChannel(ClientContext* client, uint16_t number)
                   .channel = number,
                   .access = &access_,
                   .counters = &counters_,
-                  .route_steps = client->route_steps()},
+                  .route_steps = client->route_steps(),
+                  .quota = client->quota()},
                  this),
       subscriber_(this, &counters_),
       transactions_(&platform_, &publisher_, &subscriber_) {}
@@ -84,6 +86,12 @@ void ClientChannel::Consume(std::string queue, Consumer::Options options, Result
       [this, wanted, done = std::move(done)](DirectoryResult<QueuePointer> found) mutable {
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
           return done(std::move(*error));
+        const uint64_t bytes = ClientContext::MemoryOfConsumer(
+            wanted->arguments.bytes().size(),
+            wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size());
+        if (Refusal refusal = client_.AdmitMemory(bytes, ReplyCode::kPreconditionFailed))
+          return done(*std::move(refusal));
+        wanted->memory = std::make_shared<QuotaCharge>(ChargeMemory(client_.quota(), bytes));
         if (wanted->exchange && !std::exchange(watches_exchanges_, true)) {
           platform_.exchange_watchers->Add(this);
         }

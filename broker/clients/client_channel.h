@@ -103,6 +103,9 @@ class ClientChannel : public Publisher::Listener,
 
   // ---- For the client and the shard
 
+  bool Consumes() const {
+    return !subscriber_.consumers().empty() || subscriber_.unacknowledged() > 0;
+  }
   void CheckConsumers();  // Ends the consumers that may no longer read their queues.
   void OnExchangeDeleted(const cluster::Exchange& exchange);  // See kLinkExchangeArgument.
   void OnBindingsRemoved(const RemovedBindings& removed);
@@ -130,6 +133,7 @@ class ClientChannel : public Publisher::Listener,
   void OnHeldBack(std::vector<QueuePointer> queues) override {
     client_.AwaitStandby(std::move(queues), lifetime_.Guard([this] { publisher_.Resume(); }));
   }
+  void OnRefusedByQuota(const QuotaWait& why) override { client_.NoteAtQuota(why); }
 
   ClientContext& client() const { return client_; }
   template <typename Fn>
@@ -163,6 +167,10 @@ class ClientChannel : public Publisher::Listener,
 
   // Publisher::Listener, Subscriber::Listener, QueueGetter
   void BeforePublishing() final;
+  void AwaitQuota(const QuotaWait& wait) final {
+    client_.AwaitQuota(wait, lifetime_.Guard([this] { publisher_.RetryQuota(); }));
+  }
+  bool ClientConsumes() const final { return client_.Consumes(); }
   void OnAcknowledged(const cluster::Queue& queue) final { client_.NoteAcknowledged(queue.group); }
   bool TakesMessages() const final { return client_.TakesMessages(); }
   bool SupportsReturnsWithCredit() const final {

@@ -12,12 +12,15 @@
 #include "broker/access/user_names.h"
 #include "broker/clients/client_channel.h"
 #include "broker/events/audit.h"
+#include "broker/limits/vhost_quotas.h"
 
 namespace warren::broker {
 namespace {
 
 // A credential expires by the wall clock, which may be set while the client is connected.
 constexpr absl::Duration kCheckExpiryEvery = absl::Seconds(30);
+
+constexpr uint64_t kChannelBytes = 2 << 10;  // For the vhost's quota.
 
 amqp::ReplyError NotAllowed(const std::string& text) {
   return amqp::Refuse(amqp::ReplyCode::kNotAllowed, text);
@@ -233,8 +236,11 @@ void ClientContext::AskForVhost(const Principal& principal, const std::string& v
 
 void ClientContext::EnterVhost(const std::string& vhost, base::Callback<void(Refusal)> done) {
   AskForVhost(*principal_, vhost, [this, vhost, done = std::move(done)](bool is_allowed) mutable {
-    const std::shared_ptr<const Topology> topology = platform_.topology();
-    done(Admit(*topology, vhost, is_allowed));
+    if (!is_allowed) return done(Admit(*platform_.topology(), vhost, is_allowed));
+    AwaitConnectionRate(vhost, [this, vhost, done = std::move(done)](Refusal refusal) mutable {
+      const std::shared_ptr<const Topology> topology = platform_.topology();
+      done(refusal ? std::move(refusal) : Admit(*topology, vhost, /*is_allowed=*/true));
+    });
   });
 }
 
@@ -244,6 +250,9 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
   }
   const std::string refused = VhostRefused(vhost, user_);
   if (!is_allowed) return RefuseVhost(vhost, refused);
+  if (platform_.quotas != nullptr) quota_ = platform_.quotas->Open(vhost);
+  const uint64_t bytes = MemoryOfConnection();
+  if (Refusal refusal = AdmitMemory(bytes, amqp::ReplyCode::kNotAllowed)) return refusal;
   const Admission admission = platform_.registry->AdmitConnection(topology, *principal_, vhost);
   const auto reached = [&](const std::string& what) {
     return RefuseVhost(vhost,
@@ -261,6 +270,7 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
   }
   vhost_ = vhost;
   has_entered_ = true;
+  memory_ = ChargeMemory(quota_, bytes);
   ++counters_->connections_opened;
   platform_.registry->OnOpened(*this);
   return std::nullopt;
@@ -269,6 +279,9 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
 // ---- Channels -----------------------------------------------------------------------------------
 
 Refusal ClientContext::AdmitChannel() {
+  // A refusal closes the connection, and so would end its consumers.
+  Refusal refusal = AdmitMemory(kChannelBytes, amqp::ReplyCode::kNotAllowed);
+  if (refusal && (!Consumes() || memory_.IsFarBeyondMemory())) return refusal;
   const Admission admission = platform_.registry->AdmitChannel(*platform_.topology(), *principal_);
   if (admission.verdict == Admission::kYes) return std::nullopt;
   return NotAllowed(absl::StrCat(
@@ -282,6 +295,7 @@ Refusal ClientContext::AdmitChannel() {
 void ClientContext::AddChannel(std::unique_ptr<ClientChannel> channel) {
   const uint16_t number = channel->number();
   channels_.emplace(number, std::move(channel));
+  memory_.Set(memory_.bytes() + kChannelBytes);
   ++counters_->channels_opened;
   platform_.registry->OnChannelOpened(*this, number);
 }
@@ -293,6 +307,7 @@ void ClientContext::RemoveChannel(uint16_t number) {
   const std::unique_ptr<ClientChannel> channel = std::move(found->second);
   channels_.erase(found);
   channel->Release();
+  memory_.Set(memory_.bytes() - kChannelBytes);
   ++counters_->channels_closed;
   platform_.registry->ChannelsGone(identity_, 1);
   platform_.registry->OnChannelClosed(*this, number);
@@ -397,7 +412,9 @@ void ClientContext::OnTime(base::MonotonicTime now) {
 
 void ClientContext::BeginClosing() {
   is_leaving_ = true;
-  is_logging_in_ = is_blocked_ = false;
+  is_logging_in_ = is_blocked_ = is_told_blocked_ = false;
+  at_quota_.reset();
+  quota_waits_ = 0;
   alarm_.clear();
   standby_waits_.clear();
   check_standby_at_.reset();
@@ -443,7 +460,8 @@ void ClientContext::End(std::string_view reason) {
 // ---- For operators ------------------------------------------------------------------------------
 
 ConnectionRow ClientContext::Describe() const {
-  const char* state = is_blocked_ ? "blocked" : alarm_.empty() ? "running" : "blocking";
+  const char* state = !alarm_.empty() ? "blocking" : awaits_quota() ? "flow" : "running";
+  if (is_told_blocked_) state = "blocked";
   if (!has_entered_) state = "starting";
   if (is_leaving_) state = "closing";
   return {.id = id_,

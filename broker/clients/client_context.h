@@ -14,6 +14,7 @@
 #include "amqp/packed_table.h"
 #include "base/callback.h"
 #include "broker/access/authenticator.h"
+#include "broker/limits/vhost_quota.h"
 #include "broker/ports/client.h"
 #include "broker/ports/lifetime.h"
 #include "broker/ports/platform.h"
@@ -23,6 +24,9 @@ namespace warren::broker {
 struct Actor;
 class Auditor;
 class ClientChannel;
+
+// How long a rate may delay a client with Protocol::is_request.
+inline constexpr absl::Duration kRequestDelayMax = absl::Seconds(10);
 
 // The base class of a protocol's connection. It has the rules that all protocols share: login,
 // admission and limits, alarms, the reaction to changed permissions, and the deletion of temporary
@@ -84,6 +88,23 @@ class ClientContext : public Client {
   // Blocks the client until none of the queues is held back. Then calls `resume`.
   void AwaitStandby(std::vector<QueuePointer> queues, base::Callback<void()> resume);
   bool awaits_standby() const { return !standby_waits_.empty(); }
+
+  // ---- Quotas: client_quota.cc
+  const std::shared_ptr<VhostQuota>& quota() const { return quota_; }  // May be null.
+  virtual bool Consumes() const;  // It has consumers or unacknowledged messages.
+  // Returns an error with this code unless the vhost may use these further bytes.
+  Refusal AdmitMemory(uint64_t bytes, amqp::ReplyCode code) const;
+  static uint64_t MemoryOfConsumer(uint64_t argument_bytes, uint64_t filters);
+  // For a publisher: calls `retry` later. If the wait is long, the client is told that it is
+  // blocked. Unlike an alarm, this does not pause the client.
+  void AwaitQuota(const QuotaWait& wait, base::Callback<void()> retry);
+  void NoteAtQuota(const QuotaWait& wait);  // Only tells the client.
+  // Calls `done` when the rates permit the demand, possibly during the call. Refuses a demand that
+  // would have to wait for longer than `wait_max`.
+  void AwaitRate(const RateDemand& demand, absl::Duration wait_max,
+                 base::Callback<void(Refusal)> done, RateTurn turn = {});
+  bool awaits_quota() const { return quota_waits_ > 0; }
+
   // Acknowledgements of this client may wait in the handle of this queue.
   void NoteAcknowledged(cluster::GroupId queue);
   // Sends the waiting acknowledgements of all channels. Does not wait for their execution.
@@ -127,6 +148,7 @@ class ClientContext : public Client {
 
   const std::string& alarm() const { return alarm_; }  // The reason; empty: no alarm.
   bool is_blocked() const { return is_blocked_; }
+  bool is_told_blocked() const { return is_told_blocked_; }  // Also by a quota.
   // Returns whether the client's next request must wait: for a login, while it is blocked, or
   // because routing has used up the turn.
   bool IsPaused() const {
@@ -151,6 +173,10 @@ class ClientContext : public Client {
     std::vector<QueuePointer> queues;
     base::Callback<void()> resume;
   };
+  struct AtQuota {
+    base::MonotonicTime until;  // At least.
+    uint64_t bytes = 0;         // The size for which the vhost had no room.
+  };
   void OnLogin(Login login);
   void AnswerLogin();
   // Calls `done` with the answer of `principal`, possibly during this call.
@@ -162,7 +188,12 @@ class ClientContext : public Client {
   Refusal RefuseVhost(const std::string& vhost, const std::string& why) const;
   Actor ActorAs(std::string_view user) const;
   void Block(std::string_view reason);
+  void Announce(std::string_view reason);
   void MaybeUnblock();
+  uint64_t MemoryOfConnection() const;
+  void AwaitConnectionRate(const std::string& vhost, base::Callback<void(Refusal)> done);
+  void RetryAfter(const QuotaWait& wait, base::Callback<void()> retry);
+  void CheckQuota();
   void CheckStandby(base::MonotonicTime now);
   void DropExclusiveQueues(ResultFn<Changed> done);
 
@@ -184,6 +215,10 @@ class ClientContext : public Client {
   std::optional<base::MonotonicTime> check_channels_at_;
   std::optional<base::MonotonicTime> check_standby_at_;
   std::vector<StandbyWait> standby_waits_;
+  std::shared_ptr<VhostQuota> quota_;
+  QuotaCharge memory_;
+  std::optional<AtQuota> at_quota_;
+  uint32_t quota_waits_ = 0;
   Channels channels_;
   std::vector<cluster::GroupId> acknowledged_;  // Since SendAcknowledgements(). Sorted.
   std::string alarm_;
@@ -191,6 +226,7 @@ class ClientContext : public Client {
   bool is_logging_in_ = false;
   bool has_entered_ = false;
   bool is_blocked_ = false;
+  bool is_told_blocked_ = false;
   bool is_leaving_ = false;
   bool has_exclusive_queues_ = false;
   base::Callback<void()> left_;

@@ -1,6 +1,7 @@
 #include "broker/clients/declarer.h"
 
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 
@@ -202,6 +203,15 @@ void Declarer::FindQueue(const std::string& name, Counts counts, ResultFn<QueueD
       }));
 }
 
+// A refusal would make an application start again, with all its declarations. Only a request of an
+// operator has a timeout.
+void Declarer::AwaitRate(uint64_t objects, Refusal checked, base::Callback<void(Refusal)> then) {
+  if (checked || objects == 0) return then(std::move(checked));
+  client_.AwaitRate(DeclarationDemand(objects),
+                    client_.protocol().is_request ? kRequestDelayMax : absl::InfiniteDuration(),
+                    lifetime_.Guard(std::move(then)));
+}
+
 // ---- Changing queues ----------------------------------------------------------------------------
 
 void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared> done) {
@@ -227,13 +237,13 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
       [this, command, is_server_named](const Topology& topology) {
         return CheckQueue(topology, *command, is_server_named);
       },
-      [this, command, done = std::move(done)](Refusal refusal) mutable {
+      AfterRate(1, [this, command, done = std::move(done)](Refusal refusal) mutable {
         if (refusal) return done(*std::move(refusal));
         if (command->exclusive) client_.OnExclusiveQueue();
         if (client_.config().relaxes_redeclarations)
           RelaxRedeclaration(*client_.platform().topology(), command.get());
         client_.platform().directory->DeclareQueue(std::move(*command), std::move(done));
-      });
+      }));
 }
 
 Refusal Declarer::CheckQueue(const Topology& topology, const cluster::DeclareQueue& command,
@@ -319,15 +329,17 @@ void Declarer::Submit(cluster::Command command,
                       ResultFn<Changed> done) {
   done = Audited(client_, AuditEntryOf(command, *client_.platform().topology()), std::move(done),
                  [](const Changed& changed) { return changed.is_redundant; });
+  const bool declares = std::holds_alternative<cluster::DeclareExchange>(command) ||
+                        std::holds_alternative<cluster::AddBinding>(command);
   const auto shared = std::make_shared<cluster::Command>(std::move(command));
   access_.WhenDecided(
       [shared, check = std::move(check)](const Topology& topology) mutable {
         return check(topology, *shared);
       },
-      [this, shared, done = std::move(done)](Refusal refusal) mutable {
+      AfterRate(declares ? 1 : 0, [this, shared, done = std::move(done)](Refusal refusal) mutable {
         if (refusal) return done(*std::move(refusal));
         client_.platform().directory->SubmitAs(client_.user(), std::move(*shared), std::move(done));
-      });
+      }));
 }
 
 void Declarer::DeclareExchange(cluster::DeclareExchange command, ResultFn<Changed> done) {

@@ -1,15 +1,19 @@
 // Declarer: declares, binds and deletes queues and exchanges for a client.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 
 #include "amqp/table.h"
+#include "base/callback.h"
 #include "broker/access/access_cache.h"
 #include "broker/clients/super_streams.h"
 #include "broker/ports/directory.h"
+#include "broker/ports/lifetime.h"
 
 namespace warren::broker {
 
@@ -27,7 +31,7 @@ struct QueueDeclaration {
 // does, and passes the request to the Directory. It sets the vhost and the user of commands.
 //
 // Each function calls `done` once, possibly during the call, and possibly after the declarer was
-// destroyed; a request that still waits for permissions is dropped then.
+// destroyed; a request that still waits for permissions or for the vhost's rate is dropped then.
 //
 // Thread safety: its shard only.
 class Declarer {
@@ -70,6 +74,14 @@ class Declarer {
   void Submit(cluster::Command command,
               absl::AnyInvocable<Refusal(const Topology&, const cluster::Command&)> check,
               ResultFn<Changed> done);
+  // Passes `checked` on if it is a refusal. Otherwise waits until the vhost may declare `objects`.
+  void AwaitRate(uint64_t objects, Refusal checked, base::Callback<void(Refusal)> then);
+  template <typename Fn>  // Returns a function for AccessCache::WhenDecided() that does that.
+  auto AfterRate(uint64_t objects, Fn then) {
+    return [this, objects, then = std::move(then)](Refusal checked) mutable {
+      AwaitRate(objects, std::move(checked), std::move(then));
+    };
+  }
   void FindReplyQueue(const std::string& name, ResultFn<QueueDeclared> done) const;
   DirectoryResult<QueuePointer> UseQueue(const Topology& topology, std::string_view name) const;
   bool IsDown(const cluster::Queue& queue) const;
@@ -84,6 +96,7 @@ class Declarer {
 
   ClientContext& client_;
   AccessCache& access_;
+  Lifetime lifetime_;
 };
 
 // Refuses a name that AMQP 0-9-1 could not carry: longer than 255 bytes, or not UTF-8.

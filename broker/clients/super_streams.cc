@@ -234,7 +234,11 @@ void Declarer::CreateSuperStream(SuperStream wanted, ResultFn<Changed> done) {
               {.event = "exchange.declared", .vhost = client_.vhost(), .name = shared->name},
               ToStatus(*refusal));
         } else if (!std::get<Changed>(checked).is_redundant) {
-          return std::make_shared<SuperStreamChange>(client_, *shared, std::move(done))->Create();
+          auto create = [this, shared, done = std::move(done)](Refusal too_fast) mutable {
+            if (too_fast) return done(*std::move(too_fast));
+            std::make_shared<SuperStreamChange>(client_, *shared, std::move(done))->Create();
+          };
+          return AwaitRate(1 + 2 * shared->partitions.size(), std::nullopt, std::move(create));
         }
         done(std::move(checked));
       });

@@ -43,16 +43,20 @@ Refusal Transactions::Publish(Transaction* transaction, const ClientMessage& mes
 
 Refusal Transactions::Charge(Transaction* transaction, size_t bytes) {
   transaction->bytes += bytes;
-  bytes_ += bytes;
+  memory_.Set(memory_.bytes() + bytes);
+  if (memory_.IsFarBeyondMemory()) {
+    return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
+                        memory_.quota()->WhyStopped(Quota::kMemoryBytes));
+  }
   const uint64_t bytes_max = platform_.config->transaction_bytes_max;
-  if (bytes_ <= bytes_max) return std::nullopt;
+  if (memory_.bytes() <= bytes_max) return std::nullopt;
   return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
                       absl::StrCat("transaction is larger than configured max size ", bytes_max));
 }
 
 Transaction Transactions::Take(std::string_view name) {
   Transaction transaction = std::move(open_.extract(open_.find(name)).mapped());
-  bytes_ -= transaction.bytes;
+  memory_.Set(memory_.bytes() - transaction.bytes);
   return transaction;
 }
 
@@ -62,6 +66,8 @@ void Transactions::Commit(std::string_view name, ResultFn<Changed> done) {
   Transaction transaction = Take(name);
   commit_ = std::make_unique<PendingCommit>(
       PendingCommit{.settlements = std::move(transaction.settlements), .done = std::move(done)});
+  if (Refusal refusal = publisher_.CheckRoom(transaction.messages))
+    return std::exchange(commit_->done, nullptr)(*std::move(refusal));
   publisher_.Commit(std::move(transaction.messages), [this](bool is_stored) {
     if (is_stored) return SendSettlements();
     // Stop() returns the settled messages.
@@ -109,7 +115,7 @@ void Transactions::Stop() {
   commit_.reset();
   for (const auto& [name, transaction] : std::exchange(open_, {}))
     PutBack(transaction.settlements, subscriber_);
-  bytes_ = 0;
+  memory_.Set(0);
 }
 
 void Transactions::AddTo(ChannelRow* row) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/consuming/subscriber.h"
+#include "broker/limits/vhost_quota.h"
 #include "broker/ports/lifetime.h"
 #include "broker/ports/rows.h"
 #include "broker/publishing/publisher.h"
@@ -73,7 +74,7 @@ class Transactions {
   Publisher& publisher_;
   Subscriber& subscriber_;
   std::map<std::string, Transaction, std::less<>> open_;
-  size_t bytes_ = 0;
+  QuotaCharge memory_ = ChargeMemory(publisher_.quota());  // Of all open transactions.
   std::unique_ptr<PendingCommit> commit_;
   Lifetime lifetime_;
 };

@@ -10,12 +10,19 @@ void UnfinishedBodies::Grow(BodyId* body, uint64_t bytes, const ClientContext& c
   if (*body == 0) {
     *body = ++last_id_;
     bodies_.emplace_hint(bodies_.end(), *body,
-                         Body{.connection = client.id(), .receiver = receiver});
+                         Body{.connection = client.id(),
+                              .receiver = receiver,
+                              .memory = ChargeMemory(client.quota())});
   }
-  bodies_.at(*body).bytes += bytes;
+  QuotaCharge& memory = bodies_.at(*body).memory;
+  memory.Set(memory.bytes() + bytes);
   bytes_of_[client.id()] += bytes;
   bytes_ += bytes;
   node_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+  if (memory.IsFarBeyondMemory()) {
+    return receiver->RefuseUnfinished(amqp::Refuse(
+        amqp::ReplyCode::kContentTooLarge, client.quota()->WhyStopped(Quota::kMemoryBytes)));
+  }
   while (Receiver* const oldest = FindExcess(client.id(), client.config().unfinished)) {
     oldest->RefuseUnfinished(amqp::Refuse(
         amqp::ReplyCode::kContentTooLarge,
@@ -28,11 +35,11 @@ void UnfinishedBodies::End(BodyId* id) {
   if (at == bodies_.end()) return;
   const Body& body = at->second;
   const auto of_connection = bytes_of_.find(body.connection);
-  if (of_connection != bytes_of_.end() && (of_connection->second -= body.bytes) == 0) {
+  if (of_connection != bytes_of_.end() && (of_connection->second -= body.memory.bytes()) == 0) {
     bytes_of_.erase(of_connection);
   }
-  bytes_ -= body.bytes;
-  node_bytes_.fetch_sub(body.bytes, std::memory_order_relaxed);
+  bytes_ -= body.memory.bytes();
+  node_bytes_.fetch_sub(body.memory.bytes(), std::memory_order_relaxed);
   bodies_.erase(at);
 }
 

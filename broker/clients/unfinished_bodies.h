@@ -45,7 +45,7 @@ class UnfinishedBodies {
   struct Body {
     uint64_t connection = 0;
     Receiver* receiver = nullptr;
-    uint64_t bytes = 0;
+    QuotaCharge memory = {};
   };
   // Returns null if the connection and the shard are within their limits.
   Receiver* FindExcess(uint64_t connection, const UnfinishedLimits& limits) const;

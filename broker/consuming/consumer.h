@@ -16,6 +16,7 @@
 
 namespace warren::broker {
 
+class QuotaCharge;
 class Subscriber;
 
 // A consumer of a client: forwards the messages of its queue, and grants credit as the client's
@@ -45,6 +46,7 @@ class Consumer final : public QueueConsumer {
     std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.
     amqp::PackedTable arguments;          // As received, for operators.
     std::shared_ptr<const StreamSelection> selection;  // Only for streams.
+    std::shared_ptr<const QuotaCharge> memory = nullptr;
   };
   Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options);
   ~Consumer() override;

@@ -98,6 +98,20 @@ void DeadLetterPublisher::OnRestoreProgress() {
   WakeUp();
 }
 
+void DeadLetterPublisher::RetryHeldByQuota() {
+  if (std::exchange(awaits_quota_, false)) OnRestoreProgress();
+}
+
+void DeadLetterPublisher::Hold(Letter letter) {
+  const size_t bytes = letter.dead.content.size();
+  const auto queue = platform_.quotas == nullptr ? nullptr : platform_.find_queue(letter.group);
+  auto quota = queue == nullptr ? nullptr : platform_.quotas->Find(queue->vhost);
+  if (quota != nullptr && quota->limits_publishers())
+    letter.held = QuotaCharge(std::move(quota), VhostQuota::Gauge::kStored, bytes);
+  held_bytes_ += bytes - letter.held.bytes();
+  held_[letter.group].push_back(std::move(letter));
+}
+
 // Tries only the first letter of each queue. The others precede all that have arrived since.
 void DeadLetterPublisher::ReleaseHeld() {
   for (auto each = held_.begin(); each != held_.end();) {
@@ -107,8 +121,10 @@ void DeadLetterPublisher::ReleaseHeld() {
       continue;
     }
     size_t bytes = 0;
-    for (const Letter& letter : line) bytes += letter.dead.content.size();
-    held_bytes_ -= bytes;
+    for (Letter& letter : line) {
+      bytes += letter.dead.content.size();
+      held_bytes_ -= letter.dead.content.size() - std::exchange(letter.held, {}).bytes();
+    }
     letter_bytes_ += bytes - line.front().dead.content.size();
     letters_.insert(letters_.begin(), std::make_move_iterator(line.begin() + 1),
                     std::make_move_iterator(line.end()));
@@ -134,9 +150,7 @@ void DeadLetterPublisher::Run() {
     Letter letter = std::move(letters_.front());
     letters_.pop_front();
     letter_bytes_ -= letter.dead.content.size();
-    if (!held_.contains(letter.group) && Publish(letter)) continue;
-    held_bytes_ += letter.dead.content.size();
-    held_[letter.group].push_back(std::move(letter));
+    if (held_.contains(letter.group) || !Publish(letter)) Hold(std::move(letter));
   }
   if (!letters_.empty()) WakeUp();
   SendAnswers();
@@ -157,7 +171,7 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
   }
   const auto queue = platform_.find_queue(letter.group);
   const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
-  if (routed == Routed::kAwaitsRestore) return false;
+  if (routed == Routed::kMustWait) return false;
   // With confirms, a letter may be published several times, so it is counted when confirmed.
   if (!confirm) Count(letter.dead.letter.reason, platform_.counters);
   if (routed == Routed::kSent) return true;
@@ -173,7 +187,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if (vhost == nullptr || !queue.dead_letter.enabled) return Routed::kNowhere;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
   if (exchange == nullptr)
-    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kAwaitsRestore : Routed::kNowhere;
+    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kMustWait : Routed::kNowhere;
   const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return Routed::kNowhere;
 
@@ -216,10 +230,22 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                       copy.queues.end());
   }
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
-    return Routed::kAwaitsRestore;
+    return Routed::kMustWait;
   if (routed.queue_count() == 0) return Routed::kNowhere;
+  if (!ReserveCopies(routed)) return Routed::kMustWait;
   SendAll(letter, routed);
   return Routed::kSent;
+}
+
+// Otherwise a client could multiply its messages without end by rejecting them.
+bool DeadLetterPublisher::ReserveCopies(const RoutingResult& routed) {
+  const size_t further = routed.queue_count() - 1;
+  if (further == 0 || platform_.quotas == nullptr) return true;
+  const auto copy = std::ranges::find_if(
+      routed.copies, [](const RoutedMessage& each) { return !each.queues.empty(); });
+  if (platform_.try_reserve(**copy->queues.front(), further * copy->content.size())) return true;
+  awaits_quota_ = true;
+  return false;
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,

@@ -20,6 +20,8 @@ struct Protocol {
   std::string_view version;          // "0-9-1", "1.2"; empty before the handshake.
   std::string_view label;            // In metrics: "amqp091", "stomp".
   bool is_blocked_by_memory = true;  // Otherwise only a disk alarm blocks its publishers.
+  // It executes one request of an operator, so the quotas for connections and memory admit it.
+  bool is_request = false;
 };
 
 // Why a node disconnects clients that it can no longer serve.

@@ -35,7 +35,9 @@ class AuditSink;
 class Authenticator;
 class ExchangeWatchers;
 class MessageRouter;
+class QuotaCharge;
 class UnfinishedBodies;
+class VhostQuotas;
 struct ShardAccess;
 
 struct UnfinishedLimits {
@@ -116,6 +118,10 @@ struct ClientPlatform {
   std::function<bool()> has_paused;  // The shard has just been suspended. Null: never.
   std::function<bool(cluster::NodeId)> is_reachable;     // For other nodes. Null: all are.
   std::function<void(absl::AnyInvocable<void()>)> post;  // Runs a task on the shard, later.
+  VhostQuotas* quotas = nullptr;  // If it is null, the next two are not called.
+  std::function<void(absl::Duration, absl::AnyInvocable<void()>)> post_after;
+  // Call after bytes that VhostQuota::Reserve() has admitted were passed to the queue's handle.
+  std::function<void(cluster::GroupId, QuotaCharge&&)> keep_until_measured;
   std::function<base::MonotonicTime()> now;
   std::function<absl::Time()> wall_now;
   // Must be unpredictable, because names and tokens are derived from it.

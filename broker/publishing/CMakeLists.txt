@@ -2,9 +2,9 @@ warren_library(
   NAME publishing
   SOURCES
     confirms.cc exchange_traffic.cc message_headers.cc message_router.cc publish_handles.cc publisher.cc
-    publisher_queues.cc reply_to.cc
+    publisher_queues.cc publisher_quota.cc reply_to.cc
   DEPS
-    warren::amqp warren::base warren::broker_access warren::broker_message warren::broker_ports
+    warren::amqp warren::base warren::broker_access warren::broker_limits warren::broker_message warren::broker_ports
     warren::queue warren::topology absl::btree absl::cleanup absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings)
 

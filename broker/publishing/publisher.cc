@@ -122,11 +122,14 @@ Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMes
   if (refusal) return refusal;
   // The tracer may fetch a newer topology, but the routes point into this one.
   const auto keep = exchange_.vhost->record().tracing ? topology : nullptr;
-  if (!message.exchange.empty() || !IsReplyQueue(message.routing_key) || checked.is_moved()) {
-    return Route(*topology, checked, kept);
-  }
-  PublishReply(checked);
-  return std::nullopt;
+  const auto route = [&]() -> Refusal {
+    if (!message.exchange.empty() || !IsReplyQueue(message.routing_key) || checked.is_moved()) {
+      return Route(*topology, checked, kept);
+    }
+    PublishReply(checked);
+    return std::nullopt;
+  };
+  return IsLimited() || !waiting_.empty() ? PublishWithinQuota(message, route) : route();
 }
 
 void Publisher::Count(const ClientMessage& message) {

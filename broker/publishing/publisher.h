@@ -8,12 +8,18 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include "absl/functional/function_ref.h"
 
 #include "base/bytes_chain.h"
 #include "base/callback.h"
 #include "base/duration_sampler.h"
+#include "base/monotonic_time.h"
+#include "base/ring.h"
 #include "broker/access/access_cache.h"
+#include "broker/limits/vhost_quota.h"
 #include "broker/messages/message.h"
 #include "broker/ports/client.h"
 #include "broker/ports/platform.h"
@@ -38,6 +44,7 @@ struct ClientMessage {
   // to that queue alone, unchanged. Only for the node's own principal: the exchange and the routing
   // key are stored without any check.
   const std::string* moved_to = nullptr;
+  bool waits_at_quota = false;  // Otherwise a full vhost refuses it, if it wants a confirm.
 };
 
 // A routed message with its queues.
@@ -49,6 +56,9 @@ struct OutgoingMessage {
 
 // Checks each message, routes it, sends it to its queues and collects their confirms. It also
 // counts and traces the messages, and implements the sending side of direct reply-to.
+//
+// Messages wait in order for the quotas of the vhost. If the vhost is full, or if the client also
+// consumes, the state stays kReady for a while. So acknowledgements and deletions are executed.
 //
 // Thread safety: its shard only.
 class Publisher final : public QueuePublisher {
@@ -69,6 +79,11 @@ class Publisher final : public QueuePublisher {
     // A message or a commit waits, because the standby is too far behind these of its queues. The
     // listener must call Resume() when that has ended, and not during this call.
     virtual void OnHeldBack(std::vector<QueuePointer> queues) = 0;
+    // A message or a commit waits for a quota. The listener must call RetryQuota() later.
+    virtual void AwaitQuota(const QuotaWait& /*wait*/) {}
+    virtual void OnRefusedByQuota(const QuotaWait& /*why*/) {}  // Precedes the nack.
+    // Returns whether any channel of the client has consumers or unacknowledged messages.
+    virtual bool ClientConsumes() const { return false; }
     // Ends State::kAwaitsAccess: the listener must publish the same message again, during this
     // call.
     virtual void OnAccessDecided() = 0;
@@ -82,6 +97,7 @@ class Publisher final : public QueuePublisher {
     AccessCache* access = nullptr;
     Counters* counters = nullptr;
     uint64_t* route_steps = nullptr;  // The publisher adds the steps of each message.
+    std::shared_ptr<VhostQuota> quota = nullptr;
   };
   enum class State : uint8_t { kReady, kAwaitsRoom, kAwaitsAccess };
 
@@ -94,6 +110,19 @@ class Publisher final : public QueuePublisher {
   // the state is kReady. Check the state afterwards.
   Refusal Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept = nullptr);
   State state() const { return state_; }
+  // Call after a refusal. Returns true if too many messages wait for a quota. The refusal then has
+  // had no effect, so the channel may continue if it can tell the client.
+  bool TakeRejection() { return std::exchange(has_rejected_, false); }
+  // Stop() would drop messages. Listener::FlushLater() is called when that ends.
+  bool has_waiting() const { return !waiting_.empty(); }
+  // Returns an error if messages have found no room for ClientConfig::close_timeout. A close then
+  // must not wait any longer. Listener::FlushLater() is called meanwhile.
+  Refusal CheckStalled() const;
+  void RestartStallTimer() { stalled_since_.reset(); }
+  // Refuses a commit for which the vhost has no room.
+  Refusal CheckRoom(const std::vector<OutgoingMessage>& messages) const;
+  void RetryQuota();
+  const std::shared_ptr<VhostQuota>& quota() const { return sender_.quota; }  // May be null.
   // Publishes all messages, those of each queue as one log entry, as soon as all queues have room.
   // Calls `done` when all have answered. Until then, nothing else may be published.
   void Commit(std::vector<OutgoingMessage> messages, base::Callback<void(bool is_stored)> done);
@@ -129,15 +158,24 @@ class Publisher final : public QueuePublisher {
     std::shared_ptr<ExchangeTraffic> traffic;
   };
   struct Waiting {
-    OutgoingMessage outgoing;
+    OutgoingMessage outgoing = {};
     size_t sent = 0;  // Number of queues that have received it.
-    PublishTicket ticket;
+    PublishTicket ticket = PublishTicket();
+    QuotaCharge reserved = {};  // For the next queue.
+    // If not 0, this is no message. It charges the rates for the one that follows.
+    uint64_t unpaid_bytes = 0;
+    RateTurn turn = {};
+
+    size_t MemoryBytes() const {
+      return sizeof(Waiting) + outgoing.content.size() + outgoing.to.size() * sizeof(QueuePointer);
+    }
   };
   struct PendingCommit {
     std::vector<OutgoingMessage> messages;  // Until they are sent.
     base::Callback<void(bool is_stored)> done;
     uint64_t undecided = 0;  // Copies without an outcome.
     bool is_stored = true;
+    QuotaCharge reserved = {};
   };
 
   // publisher.cc
@@ -153,11 +191,23 @@ class Publisher final : public QueuePublisher {
   // publisher_queues.cc
   void SendCopies(const Topology& routed_by, std::span<RoutedMessage> copies, PublishTicket ticket);
   void SendCopy(RoutedMessage&& copy, PublishTicket ticket);
-  bool SendWaiting(Waiting* waiting);
+  void AddWaiting(Waiting waiting);
+  void SendAllWaiting();
   bool SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,
               base::BytesChain& content);
   void SendCommitted();
   void FinishCommit();
+  // publisher_quota.cc
+  bool IsLimited() const { return sender_.quota != nullptr && sender_.quota->limits_publishers(); }
+  Refusal PublishWithinQuota(const ClientMessage& message, absl::FunctionRef<Refusal()> route);
+  amqp::ReplyError RefuseForQuota(Quota cause) const;
+  bool IsLineFull() const;
+  bool MayContinue() const;            // Returns whether the state may be kReady.
+  bool Passes(const QuotaWait& wait);  // If not, RetryQuota() follows.
+  QuotaWait Reserve(uint64_t bytes, QuotaCharge* reserved) const;
+  bool SendWaiting(Waiting* waiting);
+  bool ReserveForCommit();
+  void KeepUntilMeasured(const OutgoingMessage& committed) const;
 
   const Sender sender_;
   Listener* const listener_;
@@ -167,7 +217,15 @@ class Publisher final : public QueuePublisher {
   ProducerOwner owner_;  // None before the first message.
   LastExchange exchange_;
   PublishHandles handles_;
-  std::vector<Waiting> waiting_;  // The copies of one message, in order.
+  base::Ring<Waiting> waiting_;  // Without quotas, only the copies of one message.
+  uint64_t waiting_bytes_ = 0;
+  QuotaCharge waiting_memory_ = ChargeMemory(sender_.quota);
+  QuotaWait obstacle_;                                // The latest answer of a quota.
+  std::optional<base::MonotonicTime> stalled_since_;  // Since then, all answers were endless.
+  bool awaits_quota_ = false;
+  bool awaits_standby_ = false;
+  bool waits_at_quota_ = false;  // See ClientMessage.
+  bool has_rejected_ = false;
   Confirms confirms_;
   PublishPace pace_;
   base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.

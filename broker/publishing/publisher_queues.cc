@@ -29,7 +29,10 @@ void Publisher::SendCopies(const Topology& routed_by, std::span<RoutedMessage> c
         held_back.push_back(*queue);
     }
   }
-  if (!held_back.empty()) state_ = State::kAwaitsRoom;
+  if (!held_back.empty()) {
+    state_ = State::kAwaitsRoom;
+    awaits_standby_ = true;
+  }
   for (RoutedMessage& copy : copies) SendCopy(std::move(copy), ticket);
   if (!held_back.empty()) listener_->OnHeldBack(std::move(held_back));
 }
@@ -52,11 +55,17 @@ void Publisher::SendCopy(RoutedMessage&& copy, PublishTicket ticket) {
   }
   if (sent == count) return;
   state_ = State::kAwaitsRoom;
-  Waiting& waiting = waiting_.emplace_back();
+  Waiting waiting;
   waiting.outgoing.message = std::move(copy.message);
   waiting.outgoing.content = std::move(copy.content);
   for (; sent < count; ++sent) waiting.outgoing.to.push_back(*copy.queues[sent]);
   waiting.ticket = ticket;
+  AddWaiting(std::move(waiting));
+}
+
+void Publisher::AddWaiting(Waiting waiting) {
+  waiting_bytes_ += waiting.MemoryBytes();
+  waiting_.PushBack(std::move(waiting));
 }
 
 // Moves the message and its content only if the queue has room.
@@ -77,30 +86,33 @@ bool Publisher::SendTo(const QueuePointer& queue, PublishTicket ticket, queue::N
   return true;
 }
 
-bool Publisher::SendWaiting(Waiting* waiting) {
-  const OutgoingMessage& outgoing = waiting->outgoing;
-  for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
-    queue::NewMessage message = outgoing.message;
-    base::BytesChain content = outgoing.content;
-    if (!SendTo(outgoing.to[waiting->sent], waiting->ticket, message, content)) return false;
-  }
-  return true;
+void Publisher::SendAllWaiting() {
+  for (; !waiting_.empty() && SendWaiting(&waiting_.front()); waiting_.PopFront())
+    waiting_bytes_ -= waiting_.front().MemoryBytes();
+  waiting_memory_.Set(waiting_bytes_);
 }
 
 void Publisher::Resume() {
-  if (commit_ != nullptr && !commit_->messages.empty()) return SendCommitted();
-  while (!waiting_.empty()) {
-    if (!SendWaiting(&waiting_.front())) return;
-    waiting_.erase(waiting_.begin());
+  awaits_standby_ = false;
+  const bool was_overtaken = state_ != State::kAwaitsRoom && !waiting_.empty();
+  SendAllWaiting();
+  if (was_overtaken && waiting_.empty()) listener_->FlushLater();
+  if (commit_ != nullptr && !commit_->messages.empty()) {
+    if (waiting_.empty()) SendCommitted();
+    return;
   }
-  if (state_ != State::kAwaitsRoom) return;
+  if (state_ != State::kAwaitsRoom || !MayContinue()) return;
   state_ = State::kReady;
   listener_->OnRoom();
 }
 
 void Publisher::Stop() {
   handles_.ForgetAll(this);
-  waiting_.clear();
+  waiting_.Clear();
+  waiting_bytes_ = 0;
+  waiting_memory_.Set(0);
+  stalled_since_.reset();
+  awaits_quota_ = awaits_standby_ = false;
   commit_.reset();
   EndReplies();
   state_ = State::kReady;
@@ -121,12 +133,16 @@ void Publisher::Commit(std::vector<OutgoingMessage> messages,
         held_back.push_back(queue);
     }
   }
-  if (!held_back.empty()) return listener_->OnHeldBack(std::move(held_back));
-  SendCommitted();
+  if (!held_back.empty()) {
+    awaits_standby_ = true;
+    return listener_->OnHeldBack(std::move(held_back));
+  }
+  if (waiting_.empty() || commit_->messages.empty()) SendCommitted();
 }
 
 // If a queue has no room, nothing is sent, and OnRoom() tries again.
 void Publisher::SendCommitted() {
+  if (!ReserveForCommit()) return;
   absl::btree_map<cluster::GroupId, std::shared_ptr<QueueHandle>> batches;
   auto end_batches = absl::MakeCleanup([&batches] {
     for (const auto& [group, handle] : batches) handle->EndBatch();
@@ -145,6 +161,7 @@ void Publisher::SendCommitted() {
       base::BytesChain content = each.content;
       SendTo(queue, kFirstCommitTicket + commit_->undecided++, message, content);
     }
+    KeepUntilMeasured(each);
     if (!each.to.empty()) continue;
     const base::Bytes content = each.content.Flatten();
     const absl::StatusOr<Message> unroutable = Message::Parse(content);

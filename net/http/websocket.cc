@@ -129,6 +129,7 @@ class WebSocket final : public Conversation {
     return !is_over_ && (inner_ == nullptr || (unread_.empty() && inner_->WantsToRead()));
   }
   bool IsBlocked() const override { return inner_ != nullptr && inner_->IsBlocked(); }
+  bool IsAborted() const override { return inner_ != nullptr && inner_->IsAborted(); }
   bool IsOver() const override { return is_over_ || (inner_ != nullptr && inner_->IsOver()); }
   bool IsOpen() const override { return inner_ != nullptr && inner_->IsOpen(); }
   std::optional<base::MonotonicTime> NextDeadline() const override {

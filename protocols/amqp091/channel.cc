@@ -60,6 +60,10 @@ void Channel::Flush() {
   wants_flush_ = false;
   FlushConsumers();
   if (state_ != State::kOpen) return;
+  if (delays_close_) {
+    if (!publisher().has_waiting()) return Leave(std::nullopt);
+    if (Refusal why = publisher().CheckStalled()) return Fail(*std::move(why));
+  }
   // Sent after the answer to the current method. A client that deletes the queue from which it
   // consumes would otherwise mistake this for the last frame, like the tests of amqplib.
   if (!busy_) {
@@ -89,6 +93,9 @@ void Channel::Fail(amqp::ReplyError error) {
 }
 
 void Channel::Handle(const amqp::ChannelClose&) {
+  delays_close_ = state_ == State::kOpen && publisher().has_waiting();
+  publisher().RestartStallTimer();
+  if (delays_close_) return SetBusy(true);
   if (state_ != State::kClosing) return Leave(std::nullopt);
   // Both sides have closed the channel. The client may still answer the broker's close.
   connection_.NoteCrossedClose(number());
@@ -105,6 +112,7 @@ void Channel::Handle(const amqp::ChannelCloseOk&) {
 
 // Auto-delete queues are deleted before the close is sent or answered.
 void Channel::Leave(std::optional<amqp::ReplyError> error) {
+  crosses_close_ = std::exchange(delays_close_, false) && error.has_value();
   Flush();  // Sends confirms for earlier messages.
   close_error_ = std::move(error);
   is_leaving_ = true;
@@ -121,7 +129,9 @@ void Channel::OnQueuesDeleted() {
                             .class_id = close_error_->method.class_id,
                             .method_id = close_error_->method.method_id});
     state_ = State::kClosing;
-  } else {
+  }
+  if (crosses_close_) connection_.NoteCrossedClose(number());
+  if (!close_error_ || crosses_close_) {
     Send(amqp::ChannelCloseOk{});
     state_ = State::kClosed;
     connection_.NoteClosed(number());

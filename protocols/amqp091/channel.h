@@ -102,6 +102,7 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   void Handle(const amqp::TxRollback& method);
   bool BeginTransaction();
   void PublishContent();
+  void Return(const amqp::ReplyError& why);  // The current message.
   void RefuseUnfinished(const amqp::ReplyError& error) override;
   void OnReturned(const MessageHead& head, const base::Bytes& body) override;
   void OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue,
@@ -137,6 +138,8 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   State state_ = State::kOpen;
   bool busy_ = false;
   bool is_leaving_ = false;
+  bool delays_close_ = false;   // The client has closed it, but messages wait for a quota.
+  bool crosses_close_ = false;  // That wait has ended with an error.
   bool wants_flush_ = false;
   bool confirms_ = false;
   bool is_transactional_ = false;

@@ -79,9 +79,25 @@ void Connection::Over(std::string_view why) {
   Wake();
 }
 
+// close-ok alone would hide their loss. It follows this close, as if the two had crossed.
+bool Connection::ReportStalledMessages() {
+  for (const auto& [number, channel] : channels()) {
+    const Refusal why = static_cast<Channel&>(*channel).publisher().CheckStalled();
+    if (!why) continue;
+    platform().registry->OnConnectionError(*this, *why);
+    Send(amqp::ConnectionClose{.reply_code = static_cast<uint16_t>(why->code),
+                               .reply_text = amqp::ShortText(*why),
+                               .class_id = amqp::BasicPublish::kId.class_id,
+                               .method_id = amqp::BasicPublish::kId.method_id});
+    return true;
+  }
+  return false;
+}
+
 void Connection::OnCloseTimeout() {
   switch (state_) {
     case State::kOpen:  // A channel is blocked and delays the client's close.
+      if (awaits_quota() && !ReportStalledMessages()) return StartCloseTimer();
       closes_anyway_ = true;
       return Resume();
     case State::kLeaving:

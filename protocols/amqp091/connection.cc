@@ -34,6 +34,7 @@ void Connection::Flush() {
     DrainBacklog(to_flush_[i]);
     if (Channel* channel = FindChannel(to_flush_[i])) channel->Flush();
   }
+  if (has_close_timer() && !to_flush_.empty()) Resume();  // A close may wait for these channels.
   to_flush_.clear();
   RemoveClosedChannels();
   EndTurn();

@@ -122,6 +122,7 @@ class Connection final : public SocketClient {
   // connection.close-ok.
   void CloseOpen(std::optional<amqp::ReplyError> error);
   void SendClose();
+  bool ReportStalledMessages();  // Returns false if there are none.
   void OnCloseTimeout() override;
   void Over(std::string_view why = {});  // `why`: for the log; empty after a regular close.
   // Ends the connection when the last output was written, without waiting for an answer.

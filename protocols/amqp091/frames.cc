@@ -38,7 +38,7 @@ bool IsConnectionClose(const amqp::FrameView& frame) {
 
 Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
   const Taken taken = state_ == State::kHeader ? OnProtocolHeader(bytes) : OnFrames(bytes);
-  NoteInput(taken.consumed);
+  NoteInput(taken.consumed, bytes.size() - taken.consumed + taken.wanted);
   return taken;
 }
 
@@ -106,7 +106,8 @@ bool Connection::MustWaitToClose() {
   if (state_ != State::kOpen || closes_anyway_) return false;
   for (const auto& [number, each] : channels()) {
     auto& channel = static_cast<Channel&>(*each);
-    if (!channel.IsBusy() && channel.backlog().empty()) continue;
+    if (!channel.IsBusy() && channel.backlog().empty() && !channel.publisher().has_waiting())
+      continue;
     if (!has_close_timer()) StartCloseTimer();
     return true;
   }
@@ -148,7 +149,7 @@ bool Connection::OnChannelFrame(const amqp::FrameView& frame, std::string_view w
   }
   Channel* channel = FindChannel(frame.channel);
   if (channel != nullptr && (channel->IsBusy() || !channel->backlog().empty())) {
-    return channel->backlog().Keep(whole, chunk);
+    return channel->backlog().Keep(whole, chunk, quota());
   }
   if (frame.type == FrameType::kMethod) {
     OnChannelMethod(frame, channel);

@@ -1,9 +1,12 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/ring.h"
+#include "broker/limits/vhost_quota.h"
 
 namespace warren::broker::amqp091 {
 
@@ -18,9 +21,12 @@ class PendingFrames {
   static constexpr size_t kFramesMax = 128;
 
   // Adds a complete frame, which is part of `chunk`. Returns false if there is no room.
-  bool Keep(std::string_view frame, const base::Bytes& chunk) {
-    if (frames_.size() >= kFramesMax || bytes_ + frame.size() > kBytesMax) return false;
-    bytes_ += frame.size();
+  bool Keep(std::string_view frame, const base::Bytes& chunk,
+            const std::shared_ptr<VhostQuota>& quota) {
+    if (frames_.size() >= kFramesMax || memory_.bytes() + frame.size() > kBytesMax) return false;
+    if (memory_.quota() == nullptr && frames_.empty()) memory_ = ChargeMemory(quota);
+    if (frames_.empty() && memory_.IsFarBeyondMemory()) return false;
+    memory_.Set(memory_.bytes() + frame.size());
     // Small frames are copied, because a slice keeps the whole chunk in memory.
     const bool is_large = frame.size() >= chunk.size() / 4;
     frames_.PushBack(
@@ -32,17 +38,17 @@ class PendingFrames {
   // Requires: not empty.
   const base::Bytes& front() const { return frames_.front(); }
   void PopFront() {
-    bytes_ -= frames_.front().size();
+    memory_.Set(memory_.bytes() - frames_.front().size());
     frames_.PopFront();
   }
   void Clear() {
     frames_.Clear();
-    bytes_ = 0;
+    memory_.Set(0);
   }
 
  private:
   base::Ring<base::Bytes> frames_;
-  size_t bytes_ = 0;
+  QuotaCharge memory_;
 };
 
 }  // namespace warren::broker::amqp091

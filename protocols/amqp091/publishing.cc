@@ -55,15 +55,29 @@ void Channel::PublishContent() {
                               .mandatory = content.mandatory,
                               .wants_confirm = confirms_,
                               .selects_queues = connection_.is_link(),
-                              .moved_to = connection_.moves_to()};
-  const bool is_accepted =
-      Passes(transaction_ == nullptr ? publisher().Publish(message)
-                                     : transactions().Publish(transaction_, message));
+                              .moved_to = connection_.moves_to(),
+                              .waits_at_quota = connection_.is_link()};
+  Refusal refusal = transaction_ == nullptr ? publisher().Publish(message)
+                                            : transactions().Publish(transaction_, message);
+  // Closing the channel is harder to overlook, but would end its consumers.
+  if (refusal && publisher().TakeRejection() && Consumes() && !confirms_ && !is_transactional_)
+    return Return(*refusal);
+  const bool is_accepted = Passes(std::move(refusal));
   const Publisher::State state = publisher().state();
   if (is_accepted && state != Publisher::State::kReady) SetBusy(true);
   if (state != Publisher::State::kAwaitsAccess) return content_.Forget();
   const size_t bytes = content.properties.size() + content.body.size();
   connection_.platform().unfinished->Grow(&unfinished_, bytes, connection_, this);
+}
+
+void Channel::Return(const amqp::ReplyError& why) {
+  const IncomingMessage& content = content_.message();
+  Send(amqp::BasicReturn{.reply_code = static_cast<uint16_t>(why.code),
+                         .reply_text = amqp::ShortText(why),
+                         .exchange = content.exchange,
+                         .routing_key = content.routing_key});
+  WriteContent(content.properties, content.body.Flatten());
+  content_.Forget();
 }
 
 void Channel::OnAccessDecided() {

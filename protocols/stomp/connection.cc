@@ -96,7 +96,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
     const uint64_t more = parser_.size() - std::exchange(counted_bytes_, parser_.size());
     platform().unfinished->Grow(&unfinished_, more, *this, this);
   }
-  NoteInput(at);
+  NoteInput(at, bytes.size() - at);
   if (is_closing_) return {.consumed = bytes.size()};
   return {.consumed = at, .wanted = at < bytes.size() ? 0U : 1U};
 }

@@ -20,6 +20,7 @@ void Session::Execute(Frame frame) {
   if (command != "DISCONNECT")
     return Reject("Bad command", absl::StrCat("Could not interpret command '", command, "'"));
   is_busy_ = true;  // Flush() closes the connection after the earlier receipts.
+  publisher().RestartStallTimer();
   FlushLater();
 }
 
@@ -96,7 +97,8 @@ void Session::SendReceipts() {
 void Session::Flush() {
   FlushConsumers();
   SendReceipts();
-  if (frame_.command != "DISCONNECT" || !receipts_.empty()) return;
+  if (frame_.command != "DISCONNECT" || !Passes(publisher().CheckStalled())) return;
+  if (!receipts_.empty() || publisher().has_waiting()) return;
   const std::string receipt = ReceiptHeader(frame_);
   connection_.Close(receipt.empty() ? "" : "RECEIPT\n" + receipt);
 }
@@ -157,10 +159,13 @@ void Session::Publish() {
       .routing_key = target_.key,
       .properties = properties,
       .body = body,
-      .wants_confirm = transaction == nullptr && frame_.Find("receipt") != nullptr};
-  if (!Passes(transaction == nullptr ? publisher().Publish(message)
-                                     : transactions().Publish(transaction, message)))
-    return;
+      .wants_confirm = transaction == nullptr && frame_.Find("receipt") != nullptr,
+      .waits_at_quota = true};  // A nack would close the connection.
+  const Refusal refusal = transaction == nullptr ? publisher().Publish(message)
+                                                 : transactions().Publish(transaction, message);
+  if (refusal && publisher().TakeRejection() && transaction == nullptr)
+    return Reject("Quota reached", refusal->text);
+  if (!Passes(refusal)) return;
   const Publisher::State state = publisher().state();
   is_busy_ = is_busy_ || state != Publisher::State::kReady;
   if (state == Publisher::State::kAwaitsAccess) return;

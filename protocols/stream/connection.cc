@@ -116,7 +116,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
       taken.consumed += parsed.size;
     }
   }
-  NoteInput(taken.consumed);
+  NoteInput(taken.consumed, bytes.size() - taken.consumed + taken.wanted + waiting_frame_.size());
   return is_over_ || taken.consumed == bytes.size() ? Taken{.consumed = bytes.size()} : taken;
 }
 
@@ -192,6 +192,8 @@ void Connection::OnTimer(base::MonotonicTime now) {
 void Connection::OnStreamsDeleted() {
   if (session_ != nullptr) session_->CheckStreamsLater();
 }
+
+bool Connection::Consumes() const { return session_ != nullptr && session_->HasSubscriptions(); }
 
 void Connection::CheckPermissions() {
   if (session_ != nullptr) session_->CheckPermissions();

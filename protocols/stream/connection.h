@@ -53,6 +53,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void Disconnect(std::string_view reason) override;
   void OnStreamsDeleted() override;
   ConnectionRow Describe() const override;
+  bool Consumes() const override;
   using SocketClient::AddTo;
   void AddTo(std::vector<ConsumerRow>* rows) const override;
 

@@ -41,6 +41,7 @@ class Publishers::Publisher final : public QueuePublisher {
   const std::string reference;
   std::vector<Run> outcomes;              // Not sent yet.
   std::optional<CorrelationId> deletion;  // Of a DeletePublisher that waits.
+  bool is_refused = false;                // By a quota, and for good.
   uint64_t published = 0;
   uint64_t confirmed = 0;
   uint64_t errored = 0;
@@ -126,17 +127,61 @@ Execution Publishers::Publish(const Frame& frame) {
   if (frame.fields.empty()) return Execution::kMalformed;
   const auto id = static_cast<PublisherId>(frame.fields.front());
   const auto found = publishers_.find(id);
-  if (found != publishers_.end() && !found->second->deletion) {
-    return HasRoom(*found->second) ? Append(frame, *found->second) : Execution::kMustWait;
+  const VhostQuota* const quota = connection_.quota().get();
+  Execution result = Execution::kMustWait;
+  if (found == publishers_.end() || found->second->deletion) {
+    result = RefuseAll(frame, Code::kPublisherDoesNotExist);
+  } else if (found->second->is_refused) {
+    result = RefuseAll(frame, Code::kPreconditionFailed);
+  } else if (HasRoom(*found->second)) {
+    result = quota != nullptr && quota->limits_publishers()
+                 ? AppendWithinQuota(frame, *found->second)
+                 : Append(frame, *found->second);
   }
+  if (result != Execution::kMustWait) turn_ = {};
+  return result;
+}
+
+Execution Publishers::RefuseAll(const Frame& frame, Code code) {
   std::vector<Run> refused;
-  const bool is_valid = ReadEntries(frame, [&refused](const StreamHandle::NewEntry& entry) {
-    refused.push_back({.first = entry.id, .count = 1, .code = Code::kPublisherDoesNotExist});
+  const bool is_valid = ReadEntries(frame, [&](const StreamHandle::NewEntry& entry) {
+    refused.push_back({.first = entry.id, .count = 1, .code = code});
   });
   if (!is_valid) return Execution::kMalformed;
-  Report(id, refused);
+  Report(static_cast<PublisherId>(frame.fields.front()), refused);
   connection_.Dirty();
   return Execution::kDone;
+}
+
+// The credits of subscriptions arrive behind the frame, so it must not wait without end then.
+Execution Publishers::AppendWithinQuota(const Frame& frame, Publisher& publisher) {
+  uint64_t messages = 0;
+  if (!ReadEntries(frame, [&](const auto& each) { messages += each.entry.records(); }))
+    return Execution::kMalformed;
+  VhostQuota& quota = *connection_.quota();
+  const uint64_t bytes = frame.fields.size();
+  QuotaCharge reserved;
+  QuotaWait wait = quota.Await(MessageDemand(messages, bytes), &turn_);
+  if (!wait) wait = quota.Reserve(bytes, Overdraft::kNone, &reserved);
+  const cluster::Queue& stream = *publisher.handle->queue();
+  if (!wait) {
+    const Execution result = Append(frame, publisher);
+    connection_.platform().keep_until_measured(stream.group, std::move(reserved));
+    return result;
+  }
+  if (wait.is_endless() && connection_.Consumes()) {
+    connection_.NoteAtQuota(wait);
+    publisher.is_refused = !publisher.reference.empty();
+    if (publisher.is_refused) session_.EndStreamLater(stream.name);
+    return RefuseAll(frame, Code::kPreconditionFailed);
+  }
+  if (!std::exchange(awaits_quota_, true)) {
+    connection_.AwaitQuota(wait, lifetime_.Guard([this] {
+      awaits_quota_ = false;
+      connection_.RetryLater();
+    }));
+  }
+  return Execution::kMustWait;
 }
 
 bool Publishers::HasRoom(Publisher& publisher) {

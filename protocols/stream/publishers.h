@@ -9,6 +9,8 @@
 
 #include "absl/container/btree_map.h"
 
+#include "broker/limits/vhost_quota.h"
+#include "broker/ports/lifetime.h"
 #include "broker/ports/stream_handle.h"
 #include "protocols/stream/connection.h"
 
@@ -51,6 +53,8 @@ class Publishers {
   template <typename Visit>
   static bool ReadEntries(const Frame& frame, Visit visit);
   bool HasRoom(Publisher& publisher);
+  Execution AppendWithinQuota(const Frame& frame, Publisher& publisher);
+  Execution RefuseAll(const Frame& frame, Code code);
   Execution Append(const Frame& frame, Publisher& publisher);
   void Report(PublisherId id, const std::vector<Run>& runs);
   void OnOutcomes(uint64_t entries);
@@ -61,8 +65,11 @@ class Publishers {
   Counters& counters_;
   Map publishers_;
   uint64_t unconfirmed_ = 0;  // Entries of all publishers.
+  RateTurn turn_;             // Of the frame that waits.
+  bool awaits_quota_ = false;
   bool is_throttled_ = false;
   bool is_flush_due_ = false;
+  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker::stream_protocol

@@ -39,6 +39,7 @@ class Session final : private QueuePublisher {
   void Flush();
   void OnTimer(base::MonotonicTime now) { subscriptions_.OnTimer(now); }
 
+  bool HasSubscriptions() const { return !subscriptions_.empty(); }
   void EndStreamLater(const std::string& stream);
   void CheckStreamsLater();  // Ends the streams that were deleted.
   void CheckPermissions();

@@ -38,6 +38,12 @@ bool AreAcceptable(const StringMap& properties) {
          (!name.empty() || !IsSingleActive(properties));
 }
 
+uint64_t MemoryOf(const Subscribe& request) {
+  uint64_t bytes = 0;
+  for (const auto& [key, value] : request.properties.entries) bytes += key.size() + value.size();
+  return ClientContext::MemoryOfConsumer(bytes, request.properties.entries.size());
+}
+
 StreamSelection SelectionOf(const Subscribe& request) {
   const StringMap& properties = request.properties.entries;
   StreamSelection selection{
@@ -75,6 +81,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
         connection_(owner->connection_),
         id_(request.subscription_id),
         handle_(std::move(handle)),
+        memory_(ChargeMemory(connection_.quota(), MemoryOf(request))),
         group_(std::move(group)),
         properties_(ToTable(request.properties.entries)),
         selection_(SelectionOf(request)),
@@ -209,6 +216,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   Connection& connection_;
   const SubscriptionId id_;
   const std::shared_ptr<QueueHandle> handle_;
+  const QuotaCharge memory_;
   const std::optional<ConsumerGroupName> group_;
   const amqp::PackedTable properties_;
   const StreamSelection selection_;
@@ -236,6 +244,11 @@ void Subscriptions::Add(const Subscribe& request, std::shared_ptr<QueueHandle> h
   }
   const VhostView* const vhost = connection_.platform().topology()->FindVhost(connection_.vhost());
   if (vhost == nullptr || !AreAcceptable(request.properties.entries)) {
+    return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
+  }
+  if (const Refusal why =
+          connection_.AdmitMemory(MemoryOf(request), amqp::ReplyCode::kPreconditionFailed)) {
+    connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }
   subscriptions_.emplace(

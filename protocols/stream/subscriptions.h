@@ -35,6 +35,7 @@ class Subscriptions {
   void OnTimer(base::MonotonicTime now);
   void Flush();  // Delivers chunks.
 
+  bool empty() const { return subscriptions_.empty(); }
   void AddUsedStreams(std::vector<StreamUse>* uses) const;
   bool EndAllOf(std::string_view stream);  // Returns whether the client knows any of them.
   void AddTo(std::vector<StreamSubscriptionRow>* rows) const;

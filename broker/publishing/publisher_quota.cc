@@ -1,0 +1,141 @@
+// Publisher: makes messages wait for the quotas of their vhost, or refuses them.
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "broker/publishing/publisher.h"
+#include "raft/types.h"
+
+namespace warren::broker {
+namespace {
+
+// Of the messages that wait in one channel while it executes further requests.
+constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
+
+uint64_t StoredSizeOf(const OutgoingMessage& message) {
+  return message.content.size() + raft::kEntryOverheadBytes;
+}
+
+uint64_t StoredSizeOf(const std::vector<OutgoingMessage>& messages) {
+  uint64_t bytes = 0;
+  for (const OutgoingMessage& each : messages) bytes += StoredSizeOf(each) * each.to.size();
+  return bytes;
+}
+
+}  // namespace
+
+// The message gets in line behind a placeholder that pays for the rates.
+Refusal Publisher::PublishWithinQuota(const ClientMessage& message,
+                                      absl::FunctionRef<Refusal()> route) {
+  if (!waiting_.empty() && obstacle_.is_endless() && IsLineFull() && listener_->ClientConsumes()) {
+    has_rejected_ = true;
+    return RefuseForQuota(obstacle_.cause);
+  }
+  waits_at_quota_ = message.waits_at_quota;
+  AddWaiting({.unpaid_bytes = message.properties.size() + message.body.size()});
+  state_ = State::kAwaitsRoom;
+  if (Refusal refusal = route()) return refusal;
+  if (!awaits_standby_) SendAllWaiting();
+  if (!waiting_.empty() && waiting_memory_.IsFarBeyondMemory())
+    return RefuseForQuota(Quota::kMemoryBytes);
+  if (MayContinue()) state_ = State::kReady;
+  return std::nullopt;
+}
+
+amqp::ReplyError Publisher::RefuseForQuota(Quota cause) const {
+  return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, sender_.quota->WhyStopped(cause));
+}
+
+bool Publisher::IsLineFull() const {
+  return waiting_bytes_ >= kOvertakenBytesMax || !sender_.quota->HasSpareMemory();
+}
+
+// Acknowledgements and deletions arrive behind the messages, and only they can empty the vhost.
+bool Publisher::MayContinue() const {
+  if (waiting_.empty()) return true;
+  if (!obstacle_ || awaits_standby_) return false;
+  if (listener_->ClientConsumes()) return obstacle_.is_endless() || !IsLineFull();
+  return obstacle_.is_endless() && !IsLineFull();
+}
+
+bool Publisher::Passes(const QuotaWait& wait) {
+  obstacle_ = wait;
+  if (!wait.is_endless()) {
+    stalled_since_.reset();
+  } else if (!stalled_since_) {
+    stalled_since_ = sender_.platform->now();
+  }
+  if (wait && !std::exchange(awaits_quota_, true)) listener_->AwaitQuota(wait);
+  return !wait;
+}
+
+Refusal Publisher::CheckStalled() const {
+  const ClientPlatform& platform = *sender_.platform;
+  if (!stalled_since_ || platform.now() - *stalled_since_ < platform.config->close_timeout)
+    return std::nullopt;
+  return amqp::Refuse(
+      amqp::ReplyCode::kPreconditionFailed,
+      "the last messages were not stored: " + sender_.quota->WhyStopped(obstacle_.cause));
+}
+
+void Publisher::RetryQuota() {
+  awaits_quota_ = false;
+  if (CheckStalled()) listener_->FlushLater();
+  if (!awaits_standby_) Resume();
+}
+
+QuotaWait Publisher::Reserve(uint64_t bytes, QuotaCharge* reserved) const {
+  if (!IsLimited() || reserved->bytes() > 0) return {};
+  const QuotaWait wait = sender_.quota->Reserve(bytes, Overdraft::kNone, reserved);
+  if (!wait.is_endless() || !listener_->ClientConsumes()) return wait;
+  return sender_.quota->Reserve(bytes, Overdraft::kConsumer, reserved);
+}
+
+// Each copy needs room of its own. Once a queue has the message, the others wait for room.
+bool Publisher::SendWaiting(Waiting* waiting) {
+  if (waiting->unpaid_bytes > 0)
+    return Passes(sender_.quota->Await(MessageDemand(1, waiting->unpaid_bytes), &waiting->turn));
+  const OutgoingMessage& outgoing = waiting->outgoing;
+  for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
+    const QuotaWait wait = Reserve(StoredSizeOf(outgoing), &waiting->reserved);
+    const uint64_t number = waiting->ticket.value();
+    if (wait.is_endless() && waiting->sent == 0 && number != 0 && !waits_at_quota_) {
+      listener_->OnRefusedByQuota(wait);
+      for (size_t i = 0; i < outgoing.to.size(); ++i) confirms_.Resolve(number, number, false);
+      listener_->FlushLater();
+      return true;
+    }
+    if (!Passes(wait)) return false;
+    const QueuePointer& queue = outgoing.to[waiting->sent];
+    queue::NewMessage message = outgoing.message;
+    base::BytesChain content = outgoing.content;
+    if (!SendTo(queue, waiting->ticket, message, content)) return false;
+    if (waiting->reserved.bytes() > 0)
+      sender_.platform->keep_until_measured(queue->group, std::exchange(waiting->reserved, {}));
+  }
+  return true;
+}
+
+// ---- Commits ------------------------------------------------------------------------------------
+
+Refusal Publisher::CheckRoom(const std::vector<OutgoingMessage>& messages) const {
+  if (!IsLimited()) return std::nullopt;
+  const Overdraft overdraft = listener_->ClientConsumes() ? Overdraft::kConsumer : Overdraft::kNone;
+  if (sender_.quota->HasRoomFor(StoredSizeOf(messages), overdraft)) return std::nullopt;
+  return RefuseForQuota(Quota::kStoredBytes);
+}
+
+bool Publisher::ReserveForCommit() {
+  const uint64_t bytes = IsLimited() ? StoredSizeOf(commit_->messages) : 0;
+  return bytes == 0 || Passes(Reserve(bytes, &commit_->reserved));
+}
+
+void Publisher::KeepUntilMeasured(const OutgoingMessage& committed) const {
+  if (commit_->reserved.bytes() == 0) return;
+  for (const QueuePointer& queue : committed.to) {
+    sender_.platform->keep_until_measured(
+        queue->group, {sender_.quota, VhostQuota::Gauge::kUnmeasured, StoredSizeOf(committed)});
+  }
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,185 @@
+#include "broker/quota_meter.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/queue_types.h"
+#include "replication/protocol/versions.h"
+#include "replication/session/queue_replica.h"
+
+namespace warren::broker {
+namespace {
+
+constexpr absl::Duration kMeterEvery = absl::Milliseconds(100);
+constexpr absl::Duration kMeterWithoutQuotaEvery = absl::Seconds(5);
+// From a commit until all nodes know its size: a run of the leader's meter, one of the meter that
+// reports, and the note.
+constexpr absl::Duration kMeasuredAfter = absl::Milliseconds(300);
+// The search for live entries is repeated so rarely that it takes less than 1 % of a core.
+constexpr absl::Duration kSearchPausePerEntry = absl::Microseconds(5);
+constexpr int kSearchPauseFactorWithoutQuota = 20;
+constexpr absl::Duration kReportAllEvery = absl::Milliseconds(900);  // Each Tick(); notes get lost.
+constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
+
+}  // namespace
+
+QuotaMeter::QuotaMeter(Platform platform)
+    : platform_(std::move(platform)), shard_(*platform_.shard) {
+  shard_.CollectChanges();
+}
+
+void QuotaMeter::Tick() {
+  if (!has_timer_) Run();
+}
+
+void QuotaMeter::OnQuotaSet() {
+  measure_all_at_ = {};
+  Tick();
+}
+
+void QuotaMeter::Run() {
+  const base::MonotonicTime now = shard_.Now();
+  has_timer_ = platform_.quotas->HasLimits();
+  if (has_timer_) shard_.CallAt(now + kMeterEvery, [this] { Run(); });
+  if (has_timer_ || now >= measure_all_at_) MeasureChanged(now);
+  ReleaseReservations();
+  if (platform_.reports) ReportAll(now);
+  platform_.after_run();
+}
+
+// ---- Stored bytes -------------------------------------------------------------------------------
+
+void QuotaMeter::MeasureChanged(base::MonotonicTime now) {
+  const bool measures_all = now >= measure_all_at_;
+  if (measures_all) {
+    measure_all_at_ = now + kMeterWithoutQuotaEvery;
+    due_.merge(without_quota_);
+    without_quota_.clear();
+  }
+  for (const replication::GroupId group : shard_.TakeChanges()) {
+    if (!without_quota_.contains(group)) due_.insert(group);
+  }
+  for (const replication::GroupId group : std::exchange(due_, {})) {
+    const std::shared_ptr<const cluster::Queue> queue = platform_.find_queue(group);
+    std::shared_ptr<VhostQuota> quota =
+        queue == nullptr ? nullptr : platform_.quotas->Find(queue->vhost);
+    if (quota == nullptr) {
+      measured_.erase(group);
+    } else if (!measures_all && !quota->limits_publishers()) {
+      without_quota_.insert(group);
+    } else if (!Measure(*queue, std::move(quota), now)) {
+      due_.insert(group);
+    }
+  }
+}
+
+// Without a leader, the first reachable member counts. So an election makes no room.
+bool QuotaMeter::CountsHere(const replication::Group& group, const cluster::Queue& queue) const {
+  const auto is_reachable = [this](replication::NodeId node) {
+    return node == shard_.self() || shard_.Trusts(node);
+  };
+  if (!group.leader().IsNone()) return group.leader() == shard_.self();
+  const auto first = std::ranges::find_if(queue.members, is_reachable);
+  return first != queue.members.end() && *first == shard_.self();
+}
+
+bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota> quota,
+                         base::MonotonicTime now) {
+  replication::Group* const group = shard_.Find(queue.group);
+  const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
+  if (type == nullptr || !CountsHere(*group, queue)) {
+    measured_.erase(queue.group);
+    return true;
+  }
+  Measured& measured = measured_[queue.group];
+  const queue::Counts counts = type->counts(*group->machine());
+  uint64_t bytes = counts.total_bytes() + counts.delayed_bytes;  // Of a queue: only the bodies.
+  bool is_exact = true;
+  if (group->kind() == replication::GroupKind::kQueue) {
+    const uint64_t entries = std::min(measured.entries, counts.total() + counts.delayed);
+    absl::Duration pause = kSearchPausePerEntry * static_cast<int64_t>(entries);
+    if (!quota->limits_publishers()) pause *= kSearchPauseFactorWithoutQuota;
+    is_exact = !measured.searched_at || now >= *measured.searched_at + pause;
+    if (is_exact) {
+      const base::IntervalSet live =
+          static_cast<const replication::QueueReplica*>(group->machine())->NeededEntries();
+      group->entry_sizes().KeepOnly(live);
+      measured.searched_at = now;
+      measured.entries = live.size();
+    }
+    bytes = std::max(bytes, group->entry_sizes().bytes());
+  }
+  if (measured.charge.quota() != quota.get())
+    measured.charge = QuotaCharge(std::move(quota), VhostQuota::Gauge::kStored);
+  measured.charge.Set(bytes);
+  if (bytes == 0) measured_.erase(queue.group);
+  return is_exact;
+}
+
+void QuotaMeter::KeepUntilMeasured(replication::GroupId group, QuotaCharge reserved) {
+  if (reserved.bytes() == 0) return;
+  QuotaCharge& kept = reserved_[group];
+  reserved.Set(reserved.bytes() + kept.bytes());
+  kept = std::move(reserved);
+}
+
+bool QuotaMeter::TryReserve(const cluster::Queue& queue, uint64_t bytes, Overdraft overdraft) {
+  const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(queue.vhost);
+  QuotaCharge reserved;
+  if (quota != nullptr && quota->Reserve(bytes, overdraft, &reserved)) return false;
+  KeepUntilMeasured(queue.group, std::move(reserved));
+  return true;
+}
+
+// A slow disk delays the release, and so the next messages.
+void QuotaMeter::ReleaseReservations() {
+  for (auto& [group, reserved] : std::exchange(reserved_, {})) {
+    platform_.handles->CatchUp(group, [this, charge = std::move(reserved)](CaughtUp) mutable {
+      shard_.CallAt(shard_.Now() + kMeasuredAfter, [kept = std::move(charge)] {});
+    });
+  }
+}
+
+// ---- Reports ------------------------------------------------------------------------------------
+
+void QuotaMeter::ReportAll(base::MonotonicTime now) {
+  VhostQuotas& quotas = *platform_.quotas;
+  if (!first_report_at_) first_report_at_ = now;  // Earlier notes may name unknown vhosts.
+  std::vector<replication::NodeId> reachable;
+  bool has_all_reachable = true;
+  size_t known = 1;
+  const absl::Duration silence_max = kReportMissingAfter * shard_.timeout_factor();
+  shard_.ForEachNode([&](replication::NodeId node, replication::NodeNews news, auto) {
+    if (node == shard_.self() || shard_.IsRemoved(node)) return;
+    const std::optional<base::MonotonicTime> heard = quotas.LastNoteOf(node);
+    const bool is_reachable = news == replication::NodeNews::kTrusted;
+    if (is_reachable) reachable.push_back(node);
+    has_all_reachable = has_all_reachable && (heard >= first_report_at_ || !is_reachable);
+    known += is_reachable && heard && now - *heard < silence_max ? 1 : 0;
+  });
+  QuotaContext& context = quotas.context();
+  context.nodes = static_cast<uint32_t>(reachable.size() + 1);
+  context.is_complete = known >= platform_.count_members();
+  if (has_all_reachable || now - *first_report_at_ >= silence_max) context.is_starting = false;
+  const std::vector<std::shared_ptr<VhostQuota>> all = quotas.All();
+  for (const std::shared_ptr<VhostQuota>& quota : all) quota->Tick(reachable);
+  const bool only_news = now < report_all_at_;
+  if (!only_news) report_all_at_ = now + kReportAllEvery;
+  Send(VhostQuotas::TakeNote(all, only_news));
+}
+
+void QuotaMeter::Report(const std::string& vhost) {
+  if (const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(vhost))
+    Send(VhostQuotas::TakeNote({quota}, /*only_news=*/true));
+}
+
+// Always uses the same shard, so that notes arrive in order.
+void QuotaMeter::Send(const std::string& note) {
+  if (note.empty() || shard_.protocol() < replication::kProtocolTenants) return;
+  const base::BytesChain bytes(base::Bytes::Copy(note));
+  shard_.ForEachNode(
+      [&](replication::NodeId node, auto, auto) { shard_.SendNote(node, /*shard=*/0, bytes); });
+}
+
+}  // namespace warren::broker

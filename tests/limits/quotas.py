@@ -1,0 +1,220 @@
+"""Tests of the quotas of virtual hosts."""
+
+import socket
+import time
+import unittest
+
+from tests.harness.amqp.player import Mismatch
+from tests.harness.amqp.wire import Value
+from tests.harness.ports import free_port
+from tests.harness.stream_app import StreamApp, entry
+from tests.harness.waiting import TIMEOUT, await_that
+from tests.harness.warren import Cluster, Node
+
+QUOTA = 1_000_000
+BODY = b"x" * 100_000
+PERSISTENT = {"delivery-mode": 2}
+PRECONDITION_FAILED = 17  # Of the stream protocol.
+
+
+class QuotaCase(unittest.TestCase):
+    """Clients use `node` and `vhost`."""
+
+    vhost = "%2F"
+
+    def client(self, node=None):
+        return (node or self.node).client(vhost=self.vhost.replace("%2F", "/"))
+
+    def limit(self, name, value):
+        self.assertEqual(self.node.api("PUT", f"/vhost-limits/{self.vhost}/{name}", {"value": value})[0], 204)
+
+    def used(self, name, node=None):
+        return (node or self.node).api("GET", f"/vhost-quotas/{self.vhost}")[1][0]["quotas"][name]["used"]
+
+    def declare(self, queue, **arguments):
+        table = {f"x-{name.replace('_', '-')}": Value("S", each) for name, each in arguments.items()}
+        answer = self.client().ask("queue.declare", {"queue": queue, "durable": True, "arguments": table})
+        self.assertEqual(answer.name, "queue.declare-ok", answer)
+
+    def fill(self, key, exchange="", body=BODY, node=None, **properties):
+        """Publishes until the first nack. Returns the number of confirmed messages, and the client."""
+        client = self.client(node)
+        client.ask("confirm.select", {})
+        for confirmed in range(30):
+            client.publish(exchange, key, body, **PERSISTENT, **properties)
+            if client.next(TIMEOUT).name == "basic.nack":
+                return confirmed, client
+        self.fail("the vhost has stored three times its quota")
+
+
+class QuotasTest(QuotaCase):
+    """Each test has a virtual host of its own."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.stomp_port = free_port()
+        cls.node = cls.enterClassContext(Node(management=True, settings={
+            "warren.plugins.rabbitmq_stomp": "true", "stomp.listeners.tcp.1": f"127.0.0.1:{cls.stomp_port}"}))
+
+    def setUp(self):
+        self.vhost = self.id().rsplit(".", 1)[1]
+        self.node.api("PUT", f"/vhosts/{self.vhost}", {})
+        self.node.api("PUT", f"/permissions/{self.vhost}/{self.node.login[0]}",
+                      dict.fromkeys(("configure", "write", "read"), ".*"))
+        self.declare("q")
+
+    def test_a_full_vhost_stops_only_itself_and_says_why(self):
+        self.limit("max-stored-bytes", QUOTA)
+        confirmed, client = self.fill("q")
+        self.assertEqual(confirmed, 9)
+        self.assertIn("max-stored-bytes", client.next(channel=0).fields["reason"])
+        status, answer = self.node.api("POST", f"/exchanges/{self.vhost}/amq.default/publish", {
+            "properties": {}, "routing_key": "q", "payload": BODY.decode(), "payload_encoding": "string"})
+        self.assertGreaterEqual(status, 400)
+        self.assertIn("max-stored-bytes", answer["reason"])
+        other = self.node.client()
+        other.ask("queue.declare", {"queue": "other", "durable": True})
+        other.publish_confirmed("other", [BODY] * 12)
+        self.assertEqual(len(self.client().take_all("q")), confirmed)
+        self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.unblocked")
+
+    def test_streams_delayed_and_unacknowledged_messages_count(self):
+        self.limit("max-stored-bytes", QUOTA)
+        self.declare("s", queue_type="stream")
+        client = self.client()
+        client.ask("exchange.declare", {"exchange": "later", "type": "x-delayed-message",
+                                        "arguments": {"x-delayed-type": Value("S", "direct")}})
+        client.ask("queue.bind", {"queue": "q", "exchange": "later", "routing-key": "q"})
+        self.client().publish_confirmed("s", [BODY] * 3)
+        self.client().publish_confirmed("q", [BODY] * 3)
+        client.ask("basic.consume", {"queue": "q"})
+        self.assertEqual(self.fill("q", "later", headers={"x-delay": Value("l", 10**9)})[0], 3)
+
+    def test_acknowledgements_overtake_the_messages_that_wait(self):
+        self.limit("max-stored-bytes", QUOTA)
+        client = self.client()
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.ask("basic.consume", {"queue": "q"})
+        for number in range(20):
+            client.publish("", "q", b"%02d" % number + BODY)
+        self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.blocked")
+        for number in range(20):
+            frame = client.next(TIMEOUT)
+            self.assertEqual(int(frame.body[:2]), number)
+            client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+
+    def test_a_blocked_publisher_can_delete_its_queue(self):
+        self.limit("max-stored-bytes", QUOTA)
+        client = self.client()
+        for _ in range(12):
+            client.publish("", "q", BODY)
+        self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.blocked")
+        self.assertEqual(client.ask("queue.delete", {"queue": "q"}).fields["message-count"], 9)
+        self.assertEqual(client.ask("channel.close", {}).name, "channel.close-ok")
+
+    def test_dead_letters_move_in_a_full_vhost_but_do_not_multiply(self):
+        self.declare("source", dead_letter_exchange="amq.fanout")
+        client = self.client()
+        client.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
+        self.client().publish_confirmed("source", [BODY] * 2)
+        self.limit("max-stored-bytes", 1)
+
+        def reject():
+            frame = client.ask("basic.get", {"queue": "source"})
+            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+
+        reject()
+        await_that(lambda: client.take_all("q"), "the dead letter arrives")
+        self.declare("second")
+        client.ask("queue.bind", {"queue": "second", "exchange": "amq.fanout"})
+        reject()
+        self.assertEqual(client.ask("basic.get", {"queue": "source"}).name, "basic.get-empty")
+        self.assertEqual(client.take_all("second"), [])
+        self.limit("max-stored-bytes", -1)
+        for queue in ("q", "second"):
+            await_that(lambda name=queue: client.take_all(name), "the copy arrives")
+
+    def test_a_stomp_publisher_waits_for_room(self):
+        self.limit("max-stored-bytes", 1)
+        stomp = self.enterContext(socket.create_connection(("127.0.0.1", self.stomp_port), TIMEOUT))
+        user, password = self.node.login
+        stomp.sendall(f"CONNECT\nlogin:{user}\npasscode:{password}\nhost:{self.vhost}\n\n\0"
+                      "SEND\ndestination:/amq/queue/q\nreceipt:1\n\nbody\0".encode())
+        await_that(lambda: {"vhost": self.vhost, "state": "blocked"} in self.node.rows(
+            "list_connections", "vhost", "state"), "the publisher is blocked")
+        self.limit("max-stored-bytes", -1)
+        self.assertIn(b"RECEIPT\n", stomp.makefile("rb"))
+
+    def test_rates_delay_connections_and_declarations(self):
+        client = self.client()
+        for name, request in (("max-connection-rate", self.client),
+                              ("max-declaration-rate", lambda: client.ask("queue.declare", {"queue": "new"}))):
+            began = time.monotonic()
+            self.limit(name, 10)
+            for _ in range(13):
+                request()
+            self.assertGreaterEqual(time.monotonic() - began, 0.29)
+            self.limit(name, 0)
+        self.assertIn("max-declaration-rate", client.ask("queue.declare", {"queue": "new"}).fields["reply-text"])
+        self.assertRaisesRegex(Mismatch, "max-connection-rate", self.client)
+        self.assertEqual(self.node.api("DELETE", f"/queues/{self.vhost}/q")[0], 204)
+
+    def test_memory_refuses_new_clients_but_no_deletion(self):
+        client = self.client()
+        self.limit("max-memory-bytes", 1)
+        self.assertRaisesRegex(Mismatch, "max-memory-bytes", self.client)
+        self.assertIn("max-memory-bytes", client.ask("basic.consume", {"queue": "q"}).fields["reply-text"])
+        self.assertEqual(self.node.api("DELETE", f"/queues/{self.vhost}/q")[0], 204)
+
+
+class StreamQuotasTest(QuotaCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Node(management=True, streams=True,
+                                              settings={"vm_memory_high_watermark.absolute": "200MiB"}))
+
+    def connect(self):
+        app = StreamApp(self.node)
+        self.addCleanup(app.close)
+        app.code("create", "s", {})
+        return app
+
+    def test_large_filters_are_refused_without_any_configuration(self):
+        app = self.connect()
+        filters = {f"filter.{number}": f"{number:04}" + "f" * 1000 for number in range(120)}
+        self.assertIn(PRECONDITION_FAILED, (app.subscribe(number, "s", properties=filters) for number in range(256)))
+        app.close()
+        await_that(lambda: self.used("max-memory-bytes") < 100_000, "the memory is released")
+
+    def test_a_connection_with_subscriptions_gets_errors_instead_of_waiting(self):
+        app = self.connect()
+        app.declare_publisher(1, "s")
+        self.assertEqual(app.subscribe(1, "s", credit=0), 1)
+        self.limit("max-stored-bytes", 1)
+        app.publish(1, {1: entry(b"refused")})
+        self.assertEqual(app.errors(), {1: PRECONDITION_FAILED})
+        self.limit("max-stored-bytes", -1)
+        app.append(1, 2, entry(b"stored"))
+
+
+class ClusterQuotasTest(QuotaCase):
+    def test_nodes_share_the_rates_and_the_size_of_headers_also_after_a_restart(self):
+        nodes = self.enterContext(Cluster("abc", management=True))
+        self.node = nodes["a"]
+        self.limit("max-stored-bytes", QUOTA)
+        self.declare("q", queue_type="classic")
+        headers = {"h": Value("S", BODY.decode())}
+        self.assertEqual(self.fill("q", body=b"", node=nodes["b"], headers=headers)[0], 9)
+        nodes["a"].stop()
+        await_that(lambda: self.used("max-stored-bytes", nodes["c"]) is None, "c does not know the use")
+        nodes["a"].start()
+        await_that(lambda: (self.used("max-stored-bytes", nodes["c"]) or 0) > 0.9 * QUOTA, "c knows the use")
+        self.assertEqual(self.fill("q", node=nodes["c"])[0], 0)
+
+        # Alone, each node would allow its 100 messages at once. Together they need 2 s, less their shares.
+        began = time.monotonic()
+        self.limit("max-message-rate", 100)
+        for node in nodes.values():
+            self.client(node).publish_confirmed("nowhere", [b""] * 100)
+            await_that(lambda: time.monotonic() - began > 0.25, "a report has been sent")
+        self.assertGreater(time.monotonic() - began, 0.5)
