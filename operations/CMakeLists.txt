@@ -73,6 +73,7 @@ warren_library(
     queue_type.cc
     queue_type_rules.cc
     queues.cc
+    quotas.cc
     recent.cc
     recovery.cc
     recovery_plan.cc

@@ -7,7 +7,9 @@
 #include <boost/json/serialize.hpp>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -18,6 +20,7 @@
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
+#include "operations/quotas.h"
 
 namespace warren::management {
 namespace {
@@ -70,6 +73,28 @@ HttpResponse ListVhostLimits(const Context& context, const Request& request) {
         request.arguments.empty() || request.arguments.front().second == vhost->record().name;
     if (limits.empty() || !is_wanted) continue;
     rows.push_back({{"vhost", Text(vhost->record().name)}, {"value", std::move(limits)}});
+  }
+  return AnswerList(request, RowsOf(std::move(rows)));
+}
+
+json::object QuotaToJson(const broker::QuotaUse& use) {
+  return {{"used", use.used ? json::value(*use.used) : json::value()},
+          {"limit", use.limit ? json::value(*use.limit) : json::value()},
+          {"is_default", use.is_default},
+          {"fill", use.fill}};
+}
+
+HttpResponse ListVhostQuotas(const Context& context, const Request& request) {
+  const VisibleVhosts visible(context, request);
+  std::optional<std::string> only;
+  if (!request.arguments.empty()) only = request.Argument("vhost");
+  std::vector<json::object> rows;
+  for (const operations::VhostUse& row : operations::ListVhostUse(context, only)) {
+    if (!visible.Has(row.vhost)) continue;
+    json::object quotas;
+    for (const broker::QuotaUse& use : row.quotas)
+      quotas[{use.name.data(), use.name.size()}] = QuotaToJson(use);
+    rows.push_back({{"vhost", Text(row.vhost)}, {"quotas", std::move(quotas)}});
   }
   return AnswerList(request, RowsOf(std::move(rows)));
 }
@@ -210,6 +235,10 @@ void AddLimitRoutes(Routes* routes) {
         "Sets a limit or quota, such as max-queues: value"},
        {"DELETE", "/api/vhost-limits/{vhost}/{name}", Access::kAdministrator, DeleteVhostLimit,
         "Removes a limit"},
+       {"GET", "/api/vhost-quotas", Access::kManagement, ListVhostQuotas,
+        "Use and limit of each quota of the virtual hosts that the user may see. Not in RabbitMQ"},
+       {"GET", "/api/vhost-quotas/{vhost}", Access::kVhostVisible, ListVhostQuotas,
+        "Use and limit of each quota of a virtual host. Not in RabbitMQ"},
        {"GET", kLimitsParameter, Access::kPolicymaker, GetLimitsParameter,
         "Limits of a virtual host, as a parameter"},
        {"PUT", kLimitsParameter, Access::kAdministrator, PutLimitsParameter,
