@@ -19,6 +19,7 @@ constexpr absl::Duration kMeasuredAfter = absl::Milliseconds(300);
 // The search for live entries is repeated so rarely that it takes less than 1 % of a core.
 constexpr absl::Duration kSearchPausePerEntry = absl::Microseconds(5);
 constexpr int kSearchPauseFactorWithoutQuota = 20;
+constexpr uint64_t kFreedBytesMin = 64 << 10;  // The group then checks whether a snapshot is due.
 constexpr absl::Duration kReportAllEvery = absl::Milliseconds(900);  // Each Tick(); notes get lost.
 constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
 
@@ -88,7 +89,9 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
                          base::MonotonicTime now) {
   replication::Group* const group = shard_.Find(queue.group);
   const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
-  if (type == nullptr || !CountsHere(*group, queue)) {
+  const bool counts_here = type != nullptr && CountsHere(*group, queue);
+  // With a quota, followers search too, so that they free the space of dead entries.
+  if (type == nullptr || (!counts_here && !quota->limits_publishers())) {
     measured_.erase(queue.group);
     return true;
   }
@@ -104,7 +107,9 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
     if (is_exact) {
       const base::IntervalSet live =
           static_cast<const replication::QueueReplica*>(group->machine())->NeededEntries();
+      const uint64_t before = group->entry_sizes().bytes();
       group->entry_sizes().KeepOnly(live);
+      if (group->entry_sizes().bytes() + kFreedBytesMin <= before) shard_.Touch(queue.group);
       measured.searched_at = now;
       measured.entries = live.size();
     }
@@ -112,7 +117,7 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
   }
   if (measured.charge.quota() != quota.get())
     measured.charge = QuotaCharge(std::move(quota), VhostQuota::Gauge::kStored);
-  measured.charge.Set(bytes);
+  measured.charge.Set(counts_here ? bytes : 0);
   if (bytes == 0) measured_.erase(queue.group);
   return is_exact;
 }

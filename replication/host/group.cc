@@ -187,6 +187,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   protocol_ = sealed.protocol;
   copy_version_ = sealed.copy_version;
   entry_sizes_ = sealed.entry_sizes;
+  entry_bytes_at_snapshot_ = entry_sizes_.bytes();
   legacy_.reset();
   if (!sealed.legacy.empty())
     legacy_ =

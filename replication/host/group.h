@@ -465,10 +465,11 @@ class Group final : public GroupHandle {
   };
   base::Ring<Recent> recent_;
   size_t recent_bytes_ = 0;
-  raft::Index snapshot_at_;          // The latest snapshot, durable or being written.
-  size_t bytes_since_snapshot_ = 0;  // Bytes applied since then.
-  size_t state_bytes_ = 0;           // Size of the latest snapshot's state.
-  uint64_t live_at_snapshot_ = 0;    // Live bytes at that time.
+  raft::Index snapshot_at_;               // The latest snapshot, durable or being written.
+  size_t bytes_since_snapshot_ = 0;       // Bytes applied since then.
+  size_t state_bytes_ = 0;                // Size of the latest snapshot's state.
+  uint64_t live_at_snapshot_ = 0;         // Live bytes at that time.
+  uint64_t entry_bytes_at_snapshot_ = 0;  // Of entry_sizes_ at that time.
   // Whether StateMachine::HasClaims() was true at that time; for a group in memory.
   bool claims_at_snapshot_ = false;
   bool wants_snapshot_ = false;  // Take a snapshot regardless of the limits.

@@ -51,11 +51,17 @@ void Group::MaybeSnapshot() {
 // as remain. On disk, only a shrinking backlog counts: its acknowledgements are too small to cause
 // a snapshot, and the log frees no entry without one.
 bool Group::HoldsMuchDead() const {
+  const auto has_shrunk = [this](uint64_t before, uint64_t now) {
+    return now + std::max<uint64_t>({before / 4, config_.dead_bytes_max, state_bytes_}) <= before;
+  };
+  // LiveBytes() lacks the headers of messages.
+  if (entry_sizes_.bytes() < entry_bytes_at_snapshot_ &&
+      has_shrunk(entry_bytes_at_snapshot_, entry_sizes_.bytes()))
+    return true;
   if (durability_ != Durability::kInMemory) {
     if (live_at_snapshot_ == 0) return false;
     const uint64_t live = machine_->LiveBytes();
-    const uint64_t least = std::max<uint64_t>(config_.dead_bytes_max, state_bytes_);
-    return live == 0 || live + std::max(live_at_snapshot_ / 4, least) <= live_at_snapshot_;
+    return live == 0 || has_shrunk(live_at_snapshot_, live);
   }
   if (claims_at_snapshot_ && !machine_->HasClaims()) return true;
   const uint64_t held = live_at_snapshot_ + bytes_since_snapshot_;
@@ -85,6 +91,7 @@ raft::SnapshotRef Group::TakeSnapshot() {
   snapshot_at_ = applied_.id.index;
   bytes_since_snapshot_ = 0;
   live_at_snapshot_ = machine_->LiveBytes();
+  entry_bytes_at_snapshot_ = entry_sizes_.bytes();
   state_bytes_ = snapshot->state.size();
   if (state_bytes_ > config_.state_bytes_max) {
     Log().Error("group.snapshot_too_large",
@@ -112,7 +119,7 @@ void Group::StoreSnapshot(raft::SnapshotRef snapshot) {
   PendingWrite pending;
   pending.write.group = id_;
   pending.write.snapshot = snapshot;
-  pending.write.live_bytes = live_at_snapshot_;
+  pending.write.live_bytes = std::max(live_at_snapshot_, entry_bytes_at_snapshot_);
   pending.taken = std::move(snapshot);
   writes_.Push(std::move(pending));
   Submit();
