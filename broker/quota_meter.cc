@@ -46,7 +46,6 @@ void QuotaMeter::Run() {
   if (has_timer_ || now >= measure_all_at_) MeasureChanged(now);
   ReleaseReservations();
   if (platform_.reports) ReportAll(now);
-  platform_.after_run();
 }
 
 // ---- Stored bytes -------------------------------------------------------------------------------

@@ -31,8 +31,7 @@ class QuotaMeter {
     // Returns the record of a queue whose group is on this shard, or null.
     std::function<std::shared_ptr<const cluster::Queue>(replication::GroupId)> find_queue;
     std::function<size_t()> count_members;  // Of the cluster. Only called if `reports` is set.
-    std::function<void()> after_run;
-    bool reports = false;  // True for one shard of the node.
+    bool reports = false;                   // True for one shard of the node.
   };
   explicit QuotaMeter(Platform platform);
 

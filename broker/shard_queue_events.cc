@@ -139,7 +139,6 @@ void ShardBroker::BeginDeadLetters() {
        .now = [this] { return shard_->Now(); },
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
        .logger = logger_,
-       .quotas = &shared_->quotas,
        .try_reserve =
            [this](const cluster::Queue& queue, uint64_t bytes) {
              return quota_meter_->TryReserve(queue, bytes, Overdraft::kDeadLetters);

@@ -21,7 +21,6 @@ void ShardBroker::BeginQuotas() {
             const cluster::Catalog* const catalog = shared_->catalog->catalog();
             return catalog == nullptr ? SIZE_MAX : catalog->state().members().size();
           },
-      .after_run = [this] { dead_letters_.RetryHeldByQuota(); },
       .reports = reports});
   platform_.quotas = &shared_->quotas;
   platform_.keep_until_measured = [this](cluster::GroupId group, QuotaCharge&& reserved) {

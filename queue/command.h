@@ -51,6 +51,10 @@ struct NewMessage {
   Span delay = 0;     // Header x-delay: time until the message becomes available.
   uint32_t size = 0;  // Size of the body in bytes, used for limits and counts.
   bool persistent = false;
+  // If set, this is a dead letter of this queue that the host cannot publish yet. The queue keeps
+  // it until it is confirmed, whatever its strategy and limits are. Requires: no delay, and
+  // protocol version 10.
+  std::optional<DeathReason> death = std::nullopt;
   std::optional<ProducerStamp> producer;
   base::Bytes deduplication_id;  // Empty if not set.
   friend bool operator==(const NewMessage&, const NewMessage&) = default;

@@ -9,7 +9,7 @@ namespace {
 // sequences, which are consecutive. Each run begins with these flags.
 constexpr uint8_t kHasPriority = 0x01;
 constexpr uint8_t kHasTtl = 0x02;
-constexpr uint8_t kHasDelay = 0x04;
+constexpr uint8_t kHasDelay = 0x04;  // A delay of 0 is followed by NewMessage::death.
 constexpr uint8_t kPersistent = 0x08;
 constexpr uint8_t kHasProducer = 0x10;
 // The same producer as in the previous message, with a higher sequence.
@@ -24,7 +24,7 @@ bool IsNextInRun(const ProducerStamp& a, const ProducerStamp& b) {
 }
 bool IsNextInRun(const NewMessage& a, const NewMessage& b) {
   if (a.size != b.size || a.persistent != b.persistent || a.delay != b.delay ||
-      a.priority != b.priority || a.ttl != b.ttl) {
+      a.priority != b.priority || a.ttl != b.ttl || a.death != b.death) {
     return false;
   }
   if (!a.deduplication_id.empty() || !b.deduplication_id.empty()) return false;
@@ -47,7 +47,7 @@ uint8_t FlagsOf(const NewMessage* before, const NewMessage& message, size_t run)
   uint8_t flags = 0;
   if (message.priority) flags |= kHasPriority;
   if (message.ttl) flags |= kHasTtl;
-  if (message.delay != 0) flags |= kHasDelay;
+  if (message.delay != 0 || message.death) flags |= kHasDelay;
   if (message.persistent) flags |= kPersistent;
   if (message.producer) flags |= IsFurtherOn(before, message) ? kSameProducer : kHasProducer;
   if (!message.deduplication_id.empty()) flags |= kHasDeduplicationId;
@@ -61,7 +61,10 @@ void WriteRun(Writer& out, const NewMessage* before, const NewMessage& first, si
   if (run > 1) out.Byte(static_cast<uint8_t>(run - 2));
   if (first.priority) out.Byte(*first.priority);
   if (first.ttl) out.Bounded(*first.ttl);
-  if (first.delay != 0) out.Bounded(first.delay);
+  if ((flags & kHasDelay) != 0) {
+    out.Bounded(first.delay);
+    if (first.delay == 0) out.Choice(*first.death, DeathReason::kDeliveryLimit);
+  }
   out.Number32(first.size);
   if ((flags & kSameProducer) != 0) {
     out.Number(first.producer->sequence - before->producer->sequence - 1);
@@ -114,9 +117,10 @@ void ReadFirst(Parser& in, uint8_t flags, const NewMessage* before, NewMessage& 
   message.ttl.reset();
   if ((flags & kHasTtl) != 0) message.ttl = in.Bounded();
   message.delay = 0;
+  message.death.reset();
   if ((flags & kHasDelay) != 0) {
     message.delay = in.Bounded();
-    if (message.delay == 0) in.Fail("delay of zero");
+    if (message.delay == 0) in.Choice(message.death.emplace(), DeathReason::kDeliveryLimit);
   }
   message.persistent = (flags & kPersistent) != 0;
   in.Number32(message.size);
@@ -135,6 +139,7 @@ void Continue(const NewMessage& before, NewMessage& message) {
   message.delay = before.delay;
   message.size = before.size;
   message.persistent = before.persistent;
+  message.death = before.death;
   message.producer = before.producer;
   if (message.producer) ++message.producer->sequence;
   if (!message.deduplication_id.empty()) message.deduplication_id = {};

@@ -198,7 +198,7 @@ TEST(QueueCommandCodecTest, NonCanonicalBatchIsRefused) {
   EXPECT_THAT(DecodeCommand(PublishBytes("\x01\x80" + Zeros(1) + "\x05")), IsOk());
   EXPECT_THAT(DecodeCommand(PublishBytes("\x01\x80\x01\x05")), Refused("beyond the end"));
   EXPECT_THAT(DecodeCommand(PublishBytes(Zeros(1) + "\x04" + Zeros(1) + "\x05")),
-              Refused("delay of zero"));
+              Refused("unknown option"));
   EXPECT_THAT(DecodeCommand(PublishBytes(Zeros(1) + "\x40\x05" + Zeros(1))),
               Refused("empty deduplication id"));
   EXPECT_THAT(DecodeCommand(PublishBytes("\x01\xC0" + Zeros(1) + "\x05\x01x")),

@@ -119,7 +119,6 @@ struct LostLeases {
 
 // ---- Dead letters, queue ----------------------------------------------------------------------
 
-enum class DeathReason : uint8_t { kRejected, kExpired, kMaxLength, kDeliveryLimit };
 // Publish this message to the dead-letter exchange. The host maintains the x-death header and
 // detects cycles: see queue/deaths.h.
 struct DeadLetter {

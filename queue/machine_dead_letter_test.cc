@@ -1,7 +1,10 @@
 // Dead letters.
+#include <string>
+
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "queue/command_codec.h"
 #include "queue/testing/machine_fixture.h"
 
 namespace warren::queue::testing {
@@ -269,6 +272,42 @@ TEST(MachineAtLeastOnceTest, EverythingSurvivesASnapshot) {
   queue.ConfirmDeadLetters({2, 3});
   EXPECT_THAT(queue.DeadLetters(), ElementsAre(4, 1));
   EXPECT_EQ(queue.effects().dead_letters[1].reason, DeathReason::kRejected);
+}
+
+TEST(MachineDeadLetterTest, LetterThatIsPutBackIsKeptBesideAFullQueue) {
+  QueueConfig config = AtMostOnce();
+  config.max_length = 1;
+  config.message_ttl = kSecond;
+  MachineFixture queue(config);
+  queue.PublishMany(1);
+  NewMessage letter;
+  letter.persistent = true;
+  letter.death = DeathReason::kDeliveryLimit;
+  const Publish put_back{.stamp = queue.Next(kPublisher), .messages = {letter, letter}};
+  std::string encoded;
+  EncodeCommand(put_back, &encoded);
+  queue.Apply(DecodeCommand(encoded).value());
+  EXPECT_THAT(queue.DeadLetters(), ElementsAre(2, 3));
+  EXPECT_THAT(queue.Ready(), ElementsAre(1));
+  queue.Advance(2 * kSecond);
+  queue.Restore();
+  queue.Apply(ResendDeadLetters{});
+  ASSERT_THAT(queue.DeadLetters(), ElementsAre(2, 3));
+  EXPECT_EQ(queue.effects().dead_letters[1].reason, DeathReason::kDeliveryLimit);
+  queue.ConfirmDeadLetters({2, 3});
+  EXPECT_EQ(queue.counts().dead_letters + queue.counts().persistent, 0u);
+}
+
+TEST(MachineDeadLetterTest, QueueOutlivesTheLettersThatWerePutBack) {
+  QueueConfig config = AtMostOnce();
+  config.expires = kSecond;
+  MachineFixture queue(config);
+  NewMessage letter;
+  letter.death = DeathReason::kExpired;
+  queue.Apply(Publish{.stamp = queue.Next(kPublisher), .messages = {letter}});
+  EXPECT_FALSE(queue.Advance(2 * kSecond).queue_expired);
+  queue.ConfirmDeadLetters({1});
+  EXPECT_TRUE(queue.Advance(1).queue_expired);
 }
 
 TEST(MachineAtLeastOnceTest, RejectPublishRefusesUntilDeadLettersAreConfirmed) {

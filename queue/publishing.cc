@@ -50,6 +50,13 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
     return Refusal::kNone;
   }
   const Position position{.entry = applied_, .slot = slot};
+  if (message.death) {
+    MessageRecord record = RecordOf(message, position);
+    record.expires = {};
+    if (message.persistent) persistent_tally_ += {1, message.size};
+    ApplyStrategy(messages_.Append(record, now_), *message.death, DeadLetterStrategy::kAtLeastOnce);
+    return Refusal::kNone;
+  }
   if (message.delay == 0 && MustRefuseForLength(message.size)) {
     // Messages that consumers can take immediately do not count towards the limit.
     Serve();

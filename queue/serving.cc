@@ -138,11 +138,10 @@ void QueueState::On(const Get& command) {
 
 // ---- Limits -------------------------------------------------------------------------------------
 
+// For kDropHead. Dead letters do not count: each dropped message could become another one.
 bool QueueState::IsOverLimits() const {
-  const uint64_t messages = ready_tally_.messages + dead_tally_.messages;
-  const uint64_t bytes = ready_tally_.bytes + dead_tally_.bytes;
-  return (config_.max_length && messages > *config_.max_length) ||
-         (config_.max_length_bytes && bytes > *config_.max_length_bytes);
+  return (config_.max_length && ready_tally_.messages > *config_.max_length) ||
+         (config_.max_length_bytes && ready_tally_.bytes > *config_.max_length_bytes);
 }
 
 void QueueState::EnforceLimits() {

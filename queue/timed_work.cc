@@ -89,6 +89,9 @@ bool QueueState::IsUsedByLeases() const {
 // Returns nullopt while the queue is in use.
 std::optional<Time> QueueState::QueueExpiresAt() const {
   if (!config_.expires || consumers_.attached() > 0 || IsUsedByLeases()) return std::nullopt;
+  // A quota must not drop the dead letters that were put back.
+  if (dead_tally_.messages > 0 && Strategy() != DeadLetterStrategy::kAtLeastOnce)
+    return std::nullopt;
   const Time due = After(last_used_, *config_.expires);
   return expiry_reported_ == Time() ? due : std::max(due, After(expiry_reported_, kExpiryRepeat));
 }

@@ -82,4 +82,6 @@ struct KeyRange {
 
 using Priority = uint8_t;  // Higher values are delivered first.
 
+enum class DeathReason : uint8_t { kRejected, kExpired, kMaxLength, kDeliveryLimit };
+
 }  // namespace warren::queue

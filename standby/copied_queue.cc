@@ -22,6 +22,7 @@ queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, 
     kept.expires = std::min(own, kept.expires.value_or(own));
   }
   published.producer.reset();
+  published.death.reset();  // The other queue may have no dead-letter exchange.
   published.delay = kept.due ? until(*kept.due) : 0;
   published.ttl.reset();
   // The TTL begins at the end of the delay.

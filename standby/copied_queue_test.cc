@@ -118,6 +118,12 @@ TEST_F(CopiedQueueTest, SwitchoverMarksAMessageThatWasLeased) {
   EXPECT_EQ(MessagesOf(TakeOver({}, {.is_planned = true})).at(0).acquired, 1u);
 }
 
+TEST_F(CopiedQueueTest, LetterThatWasPutBackIsPublishedAgainAsAMessage) {
+  queue::NewMessage letter;
+  letter.death = queue::DeathReason::kExpired;
+  EXPECT_EQ(ToPublishAgain(letter, {}, queue::Time()), queue::NewMessage());
+}
+
 TEST_F(CopiedQueueTest, TtlIsExtendedOnlyForMessagesThatHaveOne) {
   queue::NewMessage message;
   Apply(Publish(1, message));

@@ -98,20 +98,6 @@ void DeadLetterPublisher::OnRestoreProgress() {
   WakeUp();
 }
 
-void DeadLetterPublisher::RetryHeldByQuota() {
-  if (std::exchange(awaits_quota_, false)) OnRestoreProgress();
-}
-
-void DeadLetterPublisher::Hold(Letter letter) {
-  const size_t bytes = letter.dead.content.size();
-  const auto queue = platform_.quotas == nullptr ? nullptr : platform_.find_queue(letter.group);
-  auto quota = queue == nullptr ? nullptr : platform_.quotas->Find(queue->vhost);
-  if (quota != nullptr && quota->limits_publishers())
-    letter.held = QuotaCharge(std::move(quota), VhostQuota::Gauge::kStored, bytes);
-  held_bytes_ += bytes - letter.held.bytes();
-  held_[letter.group].push_back(std::move(letter));
-}
-
 // Tries only the first letter of each queue. The others precede all that have arrived since.
 void DeadLetterPublisher::ReleaseHeld() {
   for (auto each = held_.begin(); each != held_.end();) {
@@ -121,10 +107,8 @@ void DeadLetterPublisher::ReleaseHeld() {
       continue;
     }
     size_t bytes = 0;
-    for (Letter& letter : line) {
-      bytes += letter.dead.content.size();
-      held_bytes_ -= letter.dead.content.size() - std::exchange(letter.held, {}).bytes();
-    }
+    for (const Letter& letter : line) bytes += letter.dead.content.size();
+    held_bytes_ -= bytes;
     letter_bytes_ += bytes - line.front().dead.content.size();
     letters_.insert(letters_.begin(), std::make_move_iterator(line.begin() + 1),
                     std::make_move_iterator(line.end()));
@@ -150,7 +134,9 @@ void DeadLetterPublisher::Run() {
     Letter letter = std::move(letters_.front());
     letters_.pop_front();
     letter_bytes_ -= letter.dead.content.size();
-    if (held_.contains(letter.group) || !Publish(letter)) Hold(std::move(letter));
+    if (!held_.contains(letter.group) && Publish(letter)) continue;
+    held_bytes_ += letter.dead.content.size();
+    held_[letter.group].push_back(std::move(letter));
   }
   if (!letters_.empty()) WakeUp();
   SendAnswers();
@@ -159,19 +145,27 @@ void DeadLetterPublisher::Run() {
 // ---- Publishing a letter ----------------------------------------------------------------------
 
 bool DeadLetterPublisher::Publish(const Letter& letter) {
-  const bool confirm = letter.dead.letter.confirm;
+  const bool is_kept = letter.dead.letter.confirm;
   // The new site publishes it. Otherwise that site could get it in both queues. And the source
   // could not become the copy, because it would lack a message that its successor has.
   const cluster::Site& site = platform_.topology()->site();
-  if (confirm && (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()))
+  if (is_kept && (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()))
     return false;
-  if (confirm && site.role == cluster::SiteRole::kStandby) {
+  if (is_kept && site.role == cluster::SiteRole::kStandby) {
     Answer(letter.group, letter.dead.letter.key, false);
     return true;
   }
   const auto queue = platform_.find_queue(letter.group);
-  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
-  if (routed == Routed::kMustWait) return false;
+  // A queue with at-most-once keeps only the letters that were put back.
+  const bool confirm = is_kept && (queue == nullptr || queue->config.dead_letter ==
+                                                           queue::DeadLetterStrategy::kAtLeastOnce);
+  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue, confirm);
+  if (routed == Routed::kAwaitsRestore) return false;
+  if (routed == Routed::kAwaitsQuota) {
+    PutBack(letter, queue);
+    return true;
+  }
+  if (is_kept && !confirm) Answer(letter.group, letter.dead.letter.key, true);
   // With confirms, a letter may be published several times, so it is counted when confirmed.
   if (!confirm) Count(letter.dead.letter.reason, platform_.counters);
   if (routed == Routed::kSent) return true;
@@ -181,13 +175,13 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
 }
 
 DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
-                                                       const cluster::Queue& queue) {
+                                                       const cluster::Queue& queue, bool confirm) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(queue.vhost);
   if (vhost == nullptr || !queue.dead_letter.enabled) return Routed::kNowhere;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
   if (exchange == nullptr)
-    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kMustWait : Routed::kNowhere;
+    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kAwaitsRestore : Routed::kNowhere;
   const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return Routed::kNowhere;
 
@@ -230,22 +224,35 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                       copy.queues.end());
   }
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
-    return Routed::kMustWait;
+    return Routed::kAwaitsRestore;
   if (routed.queue_count() == 0) return Routed::kNowhere;
-  if (!ReserveCopies(routed)) return Routed::kMustWait;
-  SendAll(letter, routed);
+  if (!ReserveCopies(routed)) return Routed::kAwaitsQuota;
+  SendAll(letter, routed, confirm);
   return Routed::kSent;
 }
 
-// Otherwise a client could multiply its messages without end by rejecting them.
-bool DeadLetterPublisher::ReserveCopies(const RoutingResult& routed) {
+// Otherwise a client could multiply its messages without end. No quota stops a standby.
+bool DeadLetterPublisher::ReserveCopies(const RoutingResult& routed) const {
   const size_t further = routed.queue_count() - 1;
-  if (further == 0 || platform_.quotas == nullptr) return true;
+  if (further == 0 || platform_.try_reserve == nullptr ||
+      platform_.topology()->site().role == cluster::SiteRole::kStandby)
+    return true;
   const auto copy = std::ranges::find_if(
       routed.copies, [](const RoutedMessage& each) { return !each.queues.empty(); });
-  if (platform_.try_reserve(**copy->queues.front(), further * copy->content.size())) return true;
-  awaits_quota_ = true;
-  return false;
+  return platform_.try_reserve(**copy->queues.front(), further * copy->content.size());
+}
+
+// The wait has no limit, so the letter must not be in memory only.
+void DeadLetterPublisher::PutBack(const Letter& letter, const QueuePointer& source) {
+  if (letter.dead.letter.confirm) return Answer(letter.group, letter.dead.letter.key, false);
+  const auto stored = Message::Parse(letter.dead.content);  // Route() has checked it.
+  queue::NewMessage message;
+  message.size = static_cast<uint32_t>(stored->body().size());
+  message.persistent = stored->DecodeProperties().delivery_mode == amqp::kPersistent;
+  message.death = letter.dead.letter.reason;
+  Send(source, {.ticket = PublishTicket(++last_ticket_),
+                .message = std::move(message),
+                .content = base::BytesChain(letter.dead.content)});
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,
@@ -263,8 +270,7 @@ Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& q
 
 // ---- Copies -------------------------------------------------------------------------------------
 
-void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed) {
-  const bool confirm = letter.dead.letter.confirm;
+void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed, bool confirm) {
   if (confirm) {
     unconfirmed_[++last_letter_] = {.group = letter.group,
                                     .key = letter.dead.letter.key,

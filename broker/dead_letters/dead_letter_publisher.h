@@ -17,7 +17,6 @@
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "broker/dead_letters/death_headers.h"
-#include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/queue_handle.h"
@@ -47,8 +46,8 @@ namespace warren::broker {
 // A dead letter whose route an unfinished restore has not completed is held here. The later ones of
 // its source queue stay in the log meanwhile.
 //
-// A dead letter for one queue only moves, so no quota stops it. One for several queues is held in
-// the same way while its further copies would take the vhost far beyond max-stored-bytes.
+// A dead letter for one queue only moves, so no quota stops it. One for several queues needs room
+// in its vhost. Without room, its source queue stores it and retries later, also with at-most-once.
 //
 // Stored queues, policies and messages may come from another version of Warren. Invalid data never
 // stops the process: the dead letter is published or dropped.
@@ -75,8 +74,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     // Runs the task in a later turn of the shard.
     std::function<void(absl::AnyInvocable<void()>)> defer;
     base::Logger logger;
-    VhostQuotas* quotas = nullptr;  // If it is null, `try_reserve` is not called.
-    // Returns whether the vhost of the queue may store these further bytes there.
+    // Returns whether the vhost of the queue may store these further bytes there. Null: always.
     std::function<bool(const cluster::Queue&, uint64_t bytes)> try_reserve = nullptr;
   };
   DeadLetterPublisher() = default;
@@ -89,7 +87,6 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool HasRoom(replication::GroupId group) const { return HasRoom() && !held_.contains(group); }
   // Call after each change of a topology that had an unfinished restore.
   void OnRestoreProgress();
-  void RetryHeldByQuota();  // Call periodically.
   // Receives the dead letters of a queue, which are published in a later turn of the shard.
   void Take(replication::GroupId group,
             std::span<const replication::DeadLetterWithContent> letters);
@@ -104,7 +101,6 @@ class DeadLetterPublisher final : public QueuePublisher {
   struct Letter {
     GroupId group;
     replication::DeadLetterWithContent dead;
-    QuotaCharge held = {};  // Instead of held_bytes_, which all vhosts share.
   };
   struct Unconfirmed {  // An at-least-once letter whose copies are pending.
     GroupId group;
@@ -128,15 +124,15 @@ class DeadLetterPublisher final : public QueuePublisher {
 
   void WakeUp();
   void Run();
-  void Hold(Letter letter);
   void ReleaseHeld();
-  // Returns false, without any effect, if the letter must wait for a restore or a quota.
+  // Returns false, without any effect, if the letter must wait for a restore.
   bool Publish(const Letter& letter);
-  enum class Routed : uint8_t { kSent, kNowhere, kMustWait };
-  bool ReserveCopies(const RoutingResult& routed);
-  Routed Route(const Letter& letter, const cluster::Queue& queue);
+  enum class Routed : uint8_t { kSent, kNowhere, kAwaitsRestore, kAwaitsQuota };
+  Routed Route(const Letter& letter, const cluster::Queue& queue, bool confirm);
+  bool ReserveCopies(const RoutingResult& routed) const;
+  void PutBack(const Letter& letter, const QueuePointer& source);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
-  void SendAll(const Letter& letter, const RoutingResult& routed);
+  void SendAll(const Letter& letter, const RoutingResult& routed, bool confirm);
   void Send(const QueuePointer& target, Copy copy);
   bool IsStuck(const Waiting& line) const;
   // Counts and logs at-most-once dead letters that the queue has not accepted.
@@ -155,7 +151,6 @@ class DeadLetterPublisher final : public QueuePublisher {
   absl::btree_map<GroupId, std::vector<Letter>> held_;  // By source queue. None is empty.
   size_t held_bytes_ = 0;
   bool has_restore_moved_ = false;
-  bool awaits_quota_ = false;
 
   uint64_t last_ticket_ = 0;
   uint64_t last_letter_ = 0;

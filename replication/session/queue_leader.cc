@@ -37,7 +37,8 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
   if (!machine->ListSessions().empty()) {
     unclaimed_at_ = After(group->Clock(), config.unclaimed_timeout);
   }
-  const bool kept = machine->config().dead_letter == queue::DeadLetterStrategy::kAtLeastOnce;
+  const bool kept = machine->config().dead_letter == queue::DeadLetterStrategy::kAtLeastOnce ||
+                    machine->GetCounts().dead_letters > 0;
   if (kept && sinks.dead_letters != nullptr) Housekeep(queue::ResendDeadLetters());
   // The period of `expires` begins with the first entry, and the creator may have failed to send
   // one.

@@ -112,27 +112,21 @@ class QuotasTest(QuotaCase):
         self.assertEqual(client.ask("queue.delete", {"queue": "q"}).fields["message-count"], 9)
         self.assertEqual(client.ask("channel.close", {}).name, "channel.close-ok")
 
-    def test_dead_letters_move_in_a_full_vhost_but_do_not_multiply(self):
-        self.declare("source", dead_letter_exchange="amq.fanout")
-        client = self.client()
-        client.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
-        self.client().publish_confirmed("source", [BODY] * 2)
+    def test_a_close_waits_for_room_but_not_for_ever(self):
         self.limit("max-stored-bytes", 1)
-
-        def reject():
-            frame = client.ask("basic.get", {"queue": "source"})
-            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
-
-        reject()
-        await_that(lambda: client.take_all("q"), "the dead letter arrives")
-        self.declare("second")
-        client.ask("queue.bind", {"queue": "second", "exchange": "amq.fanout"})
-        reject()
-        self.assertEqual(client.ask("basic.get", {"queue": "source"}).name, "basic.get-empty")
-        self.assertEqual(client.take_all("second"), [])
+        close = {"reply-code": 200}
+        channel, connection, patient = self.client(), self.client(), self.client()
+        for client in (channel, connection, patient):
+            client.publish("", "q", b"waits")
+            self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.blocked")
+        channel.say("channel.close", close)
+        connection.say("connection.close", close, channel=0)
+        for client, number, name in ((channel, 1, "channel"), (connection, 0, "connection")):
+            self.assertIn("max-stored-bytes", client.next(TIMEOUT, channel=number).fields["reply-text"])
+            self.assertEqual(client.next(TIMEOUT, channel=number).name, f"{name}.close-ok")
         self.limit("max-stored-bytes", -1)
-        for queue in ("q", "second"):
-            await_that(lambda name=queue: client.take_all(name), "the copy arrives")
+        self.assertEqual(patient.ask("channel.close", close).name, "channel.close-ok")
+        self.assertEqual(len(await_that(lambda: self.client().take_all("q"), "the message arrives")), 1)
 
     def test_a_stomp_publisher_waits_for_room(self):
         self.limit("max-stored-bytes", 1)
@@ -160,8 +154,11 @@ class QuotasTest(QuotaCase):
         self.assertEqual(self.node.api("DELETE", f"/queues/{self.vhost}/q")[0], 204)
 
     def test_memory_refuses_new_clients_but_no_deletion(self):
-        client = self.client()
+        client, consumer = self.client(), self.client()
+        consumer.ask("basic.consume", {"queue": "q"})
         self.limit("max-memory-bytes", 1)
+        consumer.say("channel.open", {}, channel=2)
+        self.assertEqual(consumer.next(TIMEOUT, channel=2).name, "channel.open-ok")
         self.assertRaisesRegex(Mismatch, "max-memory-bytes", self.client)
         self.assertIn("max-memory-bytes", client.ask("basic.consume", {"queue": "q"}).fields["reply-text"])
         self.assertEqual(self.node.api("DELETE", f"/queues/{self.vhost}/q")[0], 204)
@@ -195,6 +192,39 @@ class StreamQuotasTest(QuotaCase):
         self.assertEqual(app.errors(), {1: PRECONDITION_FAILED})
         self.limit("max-stored-bytes", -1)
         app.append(1, 2, entry(b"stored"))
+
+
+class DeadLetterQuotasTest(QuotaCase):
+    def test_dead_letters_move_in_a_full_vhost_and_wait_on_disk_instead_of_multiplying(self):
+        self.node = self.enterContext(Node(management=True))
+        self.declare("q")
+        self.declare("second")
+        self.declare("source", queue_type="quorum", dead_letter_exchange="amq.fanout")
+        client = self.client()
+        self.client().publish_confirmed("source", [BODY] * 2)
+        self.limit("max-stored-bytes", 1)
+
+        def bind_and_reject(queue):
+            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
+            frame = client.ask("basic.get", {"queue": "source"})
+            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+
+        def waiting():
+            return self.node.api("GET", "/queues/%2F/source")[1].get("messages_dlx")
+
+        bind_and_reject("q")
+        await_that(lambda: client.take_all("q"), "the dead letter arrives")
+        bind_and_reject("second")
+        await_that(waiting, "the dead letter is stored")
+        self.node.stop()
+        self.node.start()
+        client = self.client()
+        await_that(waiting, "the dead letter is still stored")
+        self.assertEqual(client.take_all("second"), [])
+        self.limit("max-stored-bytes", -1)
+        for queue in ("q", "second"):
+            await_that(lambda name=queue: client.take_all(name), "the copy arrives", 2 * TIMEOUT)
+        await_that(lambda: waiting() == 0, "the dead letter has left")
 
 
 class ClusterQuotasTest(QuotaCase):
