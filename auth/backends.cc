@@ -1,5 +1,6 @@
 #include "auth/backends.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,7 @@
 #include "auth/http/backend.h"
 #include "auth/ldap/backend.h"
 #include "auth/oauth/backend.h"
+#include "auth/oauth/resource_server.h"
 #include "auth/pair_backend.h"
 #include "base/status_macros.h"
 #include "broker/access/catalog_backend.h"
@@ -31,7 +33,32 @@ Result AwaitAnswer(Begin begin) {
   return result;
 }
 
+// Tokens of the default provider have the backend "oauth2", and others also name their provider.
+std::string BackendOfFirstTokens(const oauth::Settings& settings) {
+  const auto servers = oauth::ResolveServers(settings);
+  const std::string name(NameOf(Kind::kOauth));
+  const bool has_default =
+      !servers.ok() || !std::ranges::all_of(*servers, &oauth::ServerSettings::has_own_provider);
+  return has_default ? name : absl::StrCat(name, "/", servers->front().provider);
+}
+
 }  // namespace
+
+std::string BackendOfPlainNames(const Settings& settings, const oauth::Settings& oauth) {
+  for (const auto* const chain : {&settings.chain, &settings.http_chain}) {
+    for (const auto& [number, entry] : *chain) {
+      const Entry& authn = entry.Authn() == Kind::kCache ? settings.cached : entry;
+      const Entry& authz = entry.Authz() == Kind::kCache ? settings.cached : entry;
+      const auto is_internal = [](Kind kind) {
+        return kind == Kind::kInternal || kind == Kind::kInternalLoopback;
+      };
+      if (is_internal(authn.Authn()) || is_internal(authz.Authz())) continue;
+      if (authn.Authn() == Kind::kOauth) return BackendOfFirstTokens(oauth);
+      return std::string(NameOf(authn.Authn()));
+    }
+  }
+  return "";
+}
 
 Backends::Backends(Settings settings, const base::Clock* clock, base::Logger log)
     : settings_(std::move(settings)), clock_(*clock), log_(std::move(log)) {

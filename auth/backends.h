@@ -47,6 +47,9 @@ struct Step {
   absl::Duration duration = {};
 };
 
+// Returns ClientConfig::backend_of_plain_names: that of the first external users in the chains.
+std::string BackendOfPlainNames(const Settings& settings, const oauth::Settings& oauth);
+
 // Creates each backend that the settings name once, and combines them to chains.
 //
 // Thread safety: any thread after Chains(). Must outlive the broker.

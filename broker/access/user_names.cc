@@ -17,32 +17,33 @@ constexpr std::array<std::string_view, 8> kReservedNamePrefixes = {
     "internal:", "ldap:",    "http:",    "oauth2:",
     "oauth2/",   "restore ", "standby ", cluster::kHoldingUserPrefix};
 
-// Returns whether an external user must not go by this name. An internal user without a password
-// and without permissions only holds the limits of external users.
-bool IsNameTaken(std::string_view name, const Topology& topology, std::string_view vhost) {
+// Returns whether the user must not go by this name. Nobody knows which names an external backend
+// has, so only one of them can have the plain ones. An internal user without a password and without
+// permissions only holds the limits of external users.
+bool IsNameTaken(const UserIdentity& user, std::string_view name, const NameScope& scope) {
+  if (user.is_internal()) return false;
+  const std::string_view owner = scope.backend_of_plain_names;
+  if (!owner.empty() && user.backend != owner) return true;
   const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
   if (std::ranges::any_of(kReservedNamePrefixes, is_prefix)) return true;
-  const cluster::User* const internal = topology.FindUser(name);
-  return internal != nullptr &&
-         (!internal->password.bytes.empty() || topology.FindPermission(name, vhost) != nullptr);
+  const cluster::User* const internal = scope.topology.FindUser(name);
+  return internal != nullptr && (!internal->password.bytes.empty() ||
+                                 scope.topology.FindPermission(name, scope.vhost) != nullptr);
 }
 
 }  // namespace
 
-std::string DistinctName(const Principal& user, const Topology& topology, std::string_view vhost) {
+std::string DistinctName(const Principal& user, const NameScope& scope) {
   const UserIdentity identity = user.identity();
-  const bool is_taken = !identity.is_internal() && IsNameTaken(user.login_name(), topology, vhost);
-  return is_taken ? identity.ToText() : user.login_name();
+  return IsNameTaken(identity, user.login_name(), scope) ? identity.ToText() : user.login_name();
 }
 
-Refusal CheckUserId(const Principal& user, std::string_view named, const Topology& topology,
-                    std::string_view vhost) {
+Refusal CheckUserId(const Principal& user, std::string_view named, const NameScope& scope) {
   const bool is_own = named == user.name() || named == user.login_name();
-  if (is_own && (user.backend() == kInternalBackend || !IsNameTaken(named, topology, vhost))) {
+  if (is_own && (user.backend() == kInternalBackend || !IsNameTaken(user.identity(), named, scope)))
     return std::nullopt;
-  }
   const std::string identity = user.identity().ToText();
-  if (named == identity || user.HasTag(topology, "impersonator")) return std::nullopt;
+  if (named == identity || user.HasTag(scope.topology, "impersonator")) return std::nullopt;
   return amqp::Refuse(
       amqp::ReplyCode::kPreconditionFailed,
       absl::StrCat("user_id property set to '", base::Text(named), "' but authenticated user was '",

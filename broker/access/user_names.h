@@ -10,13 +10,18 @@
 
 namespace warren::broker {
 
-// Returns the login name, unless it could be mistaken for an internal user or for the broker. Then
-// returns the text of the identity, such as "ldap:ann". Queues store fingerprints of this name for
-// producers and links, so it must stay the same for all users without a namesake.
-std::string DistinctName(const Principal& user, const Topology& topology, std::string_view vhost);
+struct NameScope {
+  const Topology& topology;
+  std::string_view vhost;
+  std::string_view backend_of_plain_names;  // See ClientConfig.
+};
+
+// Returns the login name, unless it could be mistaken for a user of another backend or for the
+// broker. Then returns the text of the identity, such as "ldap:ann". Queues store fingerprints of
+// this name for producers and links, so it changes for as few users as possible.
+std::string DistinctName(const Principal& user, const NameScope& scope);
 
 // Refuses unless the user may publish a message whose property user-id is `named`.
-Refusal CheckUserId(const Principal& user, std::string_view named, const Topology& topology,
-                    std::string_view vhost);
+Refusal CheckUserId(const Principal& user, std::string_view named, const NameScope& scope);
 
 }  // namespace warren::broker

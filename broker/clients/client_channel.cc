@@ -141,7 +141,8 @@ Refusal ClientChannel::ReadLinkArguments(const Topology& topology, const amqp::T
   }
   const amqp::Value* const link = arguments.Find(kLinkArgument);
   if (link != nullptr && SupportsLinks(topology)) {
-    const std::string user = DistinctName(*client_.principal(), topology, client_.vhost());
+    const std::string user = DistinctName(
+        *client_.principal(), {topology, client_.vhost(), client_.config().backend_of_plain_names});
     options->link =
         queue::LinkClaim{.id = queue::LinkId(cluster::Fingerprint(user, *link->AsString())),
                          .connection = queue::ConnectionNumber(client_.id())};

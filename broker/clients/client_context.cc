@@ -330,7 +330,8 @@ void ClientContext::SendAcknowledgements() {
 }
 
 std::string ClientContext::DistinctUser() const {
-  return DistinctName(*principal_, *platform_.topology(), vhost_);
+  return DistinctName(*principal_,
+                      {*platform_.topology(), vhost_, config().backend_of_plain_names});
 }
 
 cluster::ExclusiveOwner ClientContext::owner() const {

@@ -79,6 +79,8 @@ struct ClientConfig {
   std::vector<std::string> mechanisms = {"PLAIN", "AMQPLAIN"};  // In order of preference.
   std::string anonymous_user = "guest";
   base::Secret anonymous_password{"guest"};
+  // The external users who may go by their plain names: a UserIdentity::backend. Empty: all.
+  std::string backend_of_plain_names;
   bool permits_global_qos = true;           // Refused by RabbitMQ 4.3.
   bool delivery_limit_counts_nacks = true;  // A nack with requeue counts as a failed delivery.
   bool permits_transient_queues = true;

@@ -183,8 +183,9 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
     if (refusal) return refusal;
   }
   if (properties->Has(amqp::Property::kUserId)) {
-    Refusal refusal = CheckUserId(sender_.access->principal(), *properties->user_id(), topology,
-                                  sender_.client->vhost());
+    Refusal refusal =
+        CheckUserId(sender_.access->principal(), *properties->user_id(),
+                    {topology, sender_.client->vhost(), platform.config->backend_of_plain_names});
     if (refusal) return refusal;
   }
   if (message.selects_queues) {
@@ -206,8 +207,8 @@ Refusal Publisher::FindExchange(const Topology& topology, std::string_view name)
   const uint64_t principal_version = access.principal().version();
   exchange_.view = nullptr;
   if (owner_.IsNone()) {
-    owner_ =
-        ProducerOwner(cluster::Fingerprint(DistinctName(access.principal(), topology, vhost_name)));
+    const NameScope scope{topology, vhost_name, sender_.platform->config->backend_of_plain_names};
+    owner_ = ProducerOwner(cluster::Fingerprint(DistinctName(access.principal(), scope)));
   }
   Refusal refusal = access.Check(topology, Right::kWrite, AccessCache::Kind::kExchange, name);
   if (refusal) return refusal;

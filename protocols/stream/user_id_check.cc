@@ -13,7 +13,8 @@ bool UserIdCheck::Read(std::string_view message) {
          amqp10::VisitUserIds(message, [this](std::string_view named) {
            if (named.empty() || named == allowed_ || refusal_) return;
            refusal_ = CheckUserId(*connection_.principal(), named,
-                                  *connection_.platform().topology(), connection_.vhost());
+                                  {*connection_.platform().topology(), connection_.vhost(),
+                                   connection_.config().backend_of_plain_names});
            allowed_ = named;
          });
 }

@@ -133,6 +133,8 @@ absl::Status RunningServer::OpenBroker() {
   broker_config.audit = platform_.audit;
   WARREN_ASSIGN_OR_RETURN(backends_, auth::Backends::Create(config_.backends, ServersOf(config_),
                                                             platform_.clock, platform_.log));
+  broker_config.clients.backend_of_plain_names =
+      auth::BackendOfPlainNames(config_.backends, config_.oauth);
   broker_config.auth_chains = [this](const auto& topology) { return backends_->Chains(topology); };
   shards_ = std::vector<ShardPart>(config_.node.shards);
   replication::NodePlatform node;

@@ -1,9 +1,11 @@
 """Equal names of different backends are different users; the spellings of one LDAP entry are one user."""
 
+import tempfile
+
 from tests.auth import ldap_backend
 from tests.auth.ldap_backend import LOOKUP, PASSWORD, account, ldap, queries
 from tests.auth.oauth_case import OauthCase
-from tests.harness import runner
+from tests.harness import runner, tokens
 from tests.harness.amqp.player import Mismatch
 from tests.harness.amqp.values import Value
 from tests.harness.definitions import permissions
@@ -125,6 +127,18 @@ class DirectoryTest(ldap_backend.LdapCase):
         self.node.ctl("set_user_limits", "ann", '{"max-connections": 1}')
         self.assertTrue(may_claim(self.client("Ann"), "Ann"))
         self.assertEqual([name for name in self.SPELLINGS if self.enters(name)], [])
+
+    def test_only_the_first_external_backend_has_plain_names(self):
+        key = tokens.Key(self.enterContext(tempfile.TemporaryDirectory()), "ES256", "key")
+        self.start({"auth_backends.1": "internal", "auth_backends.2": "oauth2", "auth_backends.3": "ldap"} | key.settings())
+        logins = key.token(*SCOPES), PASSWORD
+        self.assertEqual([[may_claim(self.client("ann", secret), name) for name in ("ann", "oauth2:ann", "ldap:ann")]
+                          for secret in logins], [[True, True, False], [False, False, True]])
+        self.assertTrue(self.declares("q"))
+        stamp = {"x-warren-producer-id": Value("S", "p"), "x-warren-producer-sequence": Value("l", 1)}
+        for secret in logins * 2:
+            self.client("ann", secret).publish_confirmed("q", [b"x"], headers=stamp)
+        self.assertEqual(len(self.client().take_all("q")), 2)
 
     def test_the_user_of_a_pair_is_the_internal_user(self):
         self.start({"auth_backends.1": None, "auth_backends.1.authn": "ldap", "auth_backends.1.authz": "internal"},
