@@ -69,6 +69,11 @@ struct QuotaUse {
   // The part of the limit that is known to be used, also if `used` is unknown. From 1 on, the limit
   // is reached. For a limit of each node, that of the fullest node. 0 without a limit.
   double fill = 0;
+
+  // Returns nullopt without a limit, and if nothing is known about its use.
+  std::optional<double> KnownFill() const {
+    return limit && (used || fill > 0) ? std::optional(fill) : std::nullopt;
+  }
 };
 
 // Returns QuotaUse::fill.

@@ -26,15 +26,16 @@ Command ProtectVhost(Command command, bool is_protected) {
                  });
 }
 
+void SelectVhostUnlessGlobal(const Call& call, admin::v1::ListVhostLimitsRequest* request) {
+  if (!call.Has("global")) request->set_vhost(call.vhost());
+}
+
 Command ListVhostLimits() {
   Command command = Lists({.name = "list_vhost_limits",
                            .help = "Show the limits of a virtual host as a JSON object.",
                            .options = {{"global", "", "list the limits of all virtual hosts"}},
                            .if_none = "no limits"},
-                          &Vhosts::ListVhostLimits,
-                          [](const Call& call, admin::v1::ListVhostLimitsRequest* request) {
-                            if (!call.Has("global")) request->set_vhost(call.vhost());
-                          });
+                          &Vhosts::ListVhostLimits, SelectVhostUnlessGlobal);
   command.run = [rows = std::move(command.run)](Call& call) -> absl::Status {
     if (call.Has("global") || !call.output().WritesText()) return rows(call);
     admin::v1::ListVhostLimitsRequest request;
@@ -47,8 +48,16 @@ Command ListVhostLimits() {
 std::vector<Command> VhostLimitCommands() {
   return {
       ListVhostLimits(),
+      Lists({.name = "list_vhost_quotas",
+             .help = "List the use of each limit of a virtual host, in the whole cluster. An empty "
+                     "use is unknown.",
+             .options = {{"global", "", "list all virtual hosts"}}},
+            &Vhosts::ListVhostQuotas, SelectVhostUnlessGlobal),
       Changes({.name = "set_vhost_limits",
-               .help = "Replace the limits of a virtual host.",
+               .help = "Replace the limits of a virtual host. They are max-connections, "
+                       "max-queues, max-stored-bytes, max-definition-bytes and max-memory-bytes; "
+                       "and per second max-message-rate, max-byte-rate, max-connection-rate and "
+                       "max-declaration-rate. A negative value means no limit.",
                .arguments = {{"limits", R"({"max-connections": 10, "max-queues": 100})"}},
                .done = "limits of virtual host '{vhost}' are set"},
               &Vhosts::SetVhostLimits),

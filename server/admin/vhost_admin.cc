@@ -1,6 +1,10 @@
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "operations/accounts.h"
+#include "operations/quotas.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
@@ -24,6 +28,17 @@ cluster::PutVhost ToCommand(const api::PutVhostRequest& request) {
     put.protected_from_deletion = request.protected_from_deletion();
   }
   return put;
+}
+
+api::VhostQuotaUse ToQuotaRow(const std::string& vhost, const broker::QuotaUse& use) {
+  api::VhostQuotaUse row;
+  row.set_vhost(vhost);
+  row.set_quota(std::string(use.name));
+  if (use.used) row.set_used(*use.used);
+  if (use.limit) row.set_limit(*use.limit);
+  if (const std::optional<double> fill = use.KnownFill()) row.set_percent(100 * *fill);
+  row.set_is_default(use.is_default);
+  return row;
 }
 
 class VhostAdmin final : public api::VhostAdmin::Service {
@@ -77,6 +92,20 @@ class VhostAdmin final : public api::VhostAdmin::Service {
       WriteJson(operations::LimitsToJson(vhost->limits), row.mutable_limits());
       return row;
     });
+  }
+
+  grpc::Status ListVhostQuotas(ServerContext*, const api::ListVhostLimitsRequest* request,
+                               grpc::ServerWriter<api::VhostQuotaUse>* writer) override {
+    std::optional<std::string> only;
+    if (request->has_vhost()) {
+      if (grpc::Status missing = admin_.FindVhost(request->vhost()); !missing.ok()) return missing;
+      only = request->vhost();
+    }
+    std::vector<api::VhostQuotaUse> rows;
+    for (const operations::VhostUse& each : operations::ListVhostUse(admin_.context(), only)) {
+      for (const broker::QuotaUse& use : each.quotas) rows.push_back(ToQuotaRow(each.vhost, use));
+    }
+    return WriteAll(writer, rows, [](const api::VhostQuotaUse& row) { return row; });
   }
 
   grpc::Status SetVhostLimits(ServerContext* call, const api::VhostLimits* request,

@@ -16,6 +16,7 @@
 #include "server/monitoring/latency_metrics.h"
 #include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
+#include "server/monitoring/quota_metrics.h"
 #include "server/monitoring/standby_metrics.h"
 #include "server/monitoring/stream_metrics.h"
 
@@ -408,6 +409,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddLatencyMetrics(node, page);
   AddSockets(node, page);
   AddDiagnosisMetrics(node, page);
+  AddQuotaMetrics(node, page);
   AddLinkMetrics(node, page);
   AddStandbyMetrics(node.site, page);
   AddBackupMetrics(node.backup, page);

@@ -15,6 +15,7 @@
 #include "broker/sites/site_status.h"
 #include "broker/totals.h"
 #include "operations/finding.h"
+#include "operations/quotas.h"
 #include "proto/backup_admin.pb.h"
 #include "replication/log/log_store.h"
 #include "server/monitoring/metrics_text.h"
@@ -90,6 +91,7 @@ struct NodeSnapshot {
   operations::api::NodeStatus::Load load{};
   broker::SiteStatus site{};
   admin::v1::BackupStatus backup{};
+  std::vector<operations::VhostUse> vhosts{};
   std::shared_ptr<const std::vector<operations::Finding>> findings{};  // Null: not asked for.
 };
 

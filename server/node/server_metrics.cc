@@ -10,6 +10,7 @@
 #include "operations/backup_status.h"
 #include "operations/diagnosis/diagnose.h"
 #include "operations/node.h"
+#include "operations/quotas.h"
 #include "operations/standby.h"
 #include "server/logging/audit_log.h"
 #include "server/monitoring/object_metrics.h"
@@ -32,7 +33,10 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
   if (phase_ == Phase::kRecovering) return absl::UnavailableError("the node is starting");
   NodeSnapshot node = TakeSnapshot();
   const operations::Context context = reporter_->context();
-  if (page != "/memory-breakdown" && page != "/detailed") node.findings = FindingsForMetrics();
+  if (page != "/memory-breakdown" && page != "/detailed") {
+    node.findings = FindingsForMetrics();
+    if (context.host.HasStarted()) node.vhosts = operations::ListVhostUse(context);
+  }
   const bool is_aggregated = page.empty() && !config_.http.per_object;
   if (is_aggregated) return NodeMetrics(node);
   if (page == "/memory-breakdown") {

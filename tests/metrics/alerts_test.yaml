@@ -142,3 +142,19 @@ tests:
             exp_annotations:
               summary: The queues of east have grown for more than an hour
               runbook_url: docs/troubleshooting.md#other-alerts
+
+  - name: a vhost near its quota causes one alert, though each node reports it
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_warren_vhost_quota_used_ratio{job="w",instance="a",vhost="shop",quota="max-stored-bytes"}', values: 0.5x4 0.9x10}
+      - {series: 'rabbitmq_warren_vhost_quota_used_ratio{job="w",instance="b",vhost="shop",quota="max-stored-bytes"}', values: 0.5x4 0.85x10}
+      - {series: 'rabbitmq_warren_vhost_quota_used_ratio{job="w",instance="a",vhost="mail",quota="max-stored-bytes"}', values: 0.7x15}
+    alert_rule_test:
+      - {alertname: WarrenVhostNearQuota, eval_time: 8m, exp_alerts: []}
+      - alertname: WarrenVhostNearQuota
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {job: w, vhost: shop, quota: max-stored-bytes, severity: warning}
+            exp_annotations:
+              summary: The virtual host shop uses 90% of its max-stored-bytes
+              runbook_url: docs/troubleshooting.md#vhost-quota

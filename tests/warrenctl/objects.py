@@ -150,6 +150,10 @@ class VhostTest(WithNode):
                          [{"vhost": "v", "limits": {"max-queues": 3}}])
         self.assertEqual(len(rows("list_vhost_limits", "--global")), 1)
         self.assertEqual(ctl("list_vhost_limits", "-p", "v"), '{"max-queues":3}\n')
+        self.assertIn(["v", "max-queues", "0", "3", "0.0", "false"],
+                      [line.split("\t") for line in ctl("list_vhost_quotas", "-p", "v").splitlines()])
+        self.assertLessEqual({"/", "v"}, {row["vhost"] for row in rows("list_vhost_quotas", "--global")})
+        ctl("list_vhost_quotas", "-p", "missing", code=65)
         ctl("clear_vhost_limits", "-p", "v")
         self.assertEqual(ctl("list_vhost_limits", "-p", "v"), "{}\n")
         self.assertEqual(rows("list_vhost_limits", "-p", "v"), [])

@@ -118,6 +118,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no recent backup; see warrenctl backup_status"
           runbook_url: docs/troubleshooting.md#overdue-backup
+      - alert: WarrenVhostNearQuota
+        expr: max by (namespace, job, vhost, quota) (rabbitmq_warren_vhost_quota_used_ratio) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The virtual host {{ $labels.vhost }} uses {{ $value | humanizePercentage }} of its {{ $labels.quota }}"
+          runbook_url: docs/troubleshooting.md#vhost-quota
       - alert: WarrenThreadStuck
         expr: rabbitmq_warren_thread_silence_seconds > 10
         for: 30s

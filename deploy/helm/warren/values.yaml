@@ -99,6 +99,7 @@ backup:
     limits: {memory: 1Gi}
 
 # Lines to add to the configuration, in the syntax of rabbitmq.conf. For LDAP and OAuth 2, see docs/authentication.md.
+# For the quotas of new virtual hosts (default_limits), see docs/quotas.md.
 extraConfiguration: ""
 
 # Definitions that are imported at every start: a secret with the key load_definition.json.
