@@ -347,6 +347,12 @@ void ShardBroker::BeginNodeTasks() {
             event_publisher_.OnAlarms(before, now);
             members_->Tick(now);  // Tells the clients of all shards.
           },
+      .find_largest_vhosts =
+          [this] {
+            const cluster::Catalog* const catalog = shared_->catalog->catalog();
+            return catalog == nullptr ? LargestVhosts()
+                                      : FindLargestVhosts(catalog->state(), shared_->quotas);
+          },
       .logger = logger_});
   count_exchange_ = std::make_unique<CountExchange>(shard_, &shared_->counts);
   replacer_ = std::make_unique<MemberReplacer>(

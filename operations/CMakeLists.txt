@@ -50,6 +50,7 @@ warren_library(
     diagnosis/rules/unmerged_definitions.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc
+    diagnosis/rules/vhost_quota.cc
     finding.cc
     health.cc
     holding_queues.cc

@@ -26,7 +26,7 @@ const char* NameOf(Severity severity);
 
 struct Finding {
   struct Object {
-    std::string_view type;  // A literal: "queue", "exchange", "link", "node" or "cluster".
+    std::string_view type;  // A literal, such as "queue" or "node"; see api::Finding.
     std::string vhost{};
     std::string name{};
   };
@@ -36,8 +36,9 @@ struct Finding {
   std::string_view summary{};
   std::string evidence{};
   std::string next_step{};
-  double weight = 0;        // Of findings with the same summary, the heaviest is first.
-  std::string_view kind{};  // The name of the rule; Judge() sets it.
+  double weight = 0;           // Of findings with the same summary, the heaviest is first.
+  std::string for_monitors{};  // Continues the evidence, for users who may see all vhosts.
+  std::string_view kind{};     // The name of the rule; Judge() sets it.
 };
 
 // Both require the order of Judge().

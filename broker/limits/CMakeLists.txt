@@ -1,9 +1,9 @@
 warren_library(
   NAME broker_limits
-  SOURCES alarms.cc connection_counts.cc login_throttle.cc memory_in_use.cc resource_monitor.cc resource_reader.cc
-    shared_rate.cc vhost_quota.cc vhost_quotas.cc
+  SOURCES alarms.cc connection_counts.cc largest_vhosts.cc login_throttle.cc memory_in_use.cc resource_monitor.cc
+    resource_reader.cc shared_rate.cc vhost_quota.cc vhost_quotas.cc
   DEPS
-    warren::catalog warren::replication absl::btree absl::status absl::statusor absl::strings
+    warren::catalog warren::replication absl::btree absl::status absl::statusor absl::str_format absl::strings
     absl::synchronization absl::time)
 
 warren_test(

@@ -37,11 +37,14 @@ void ResourceMonitor::Log(const AlarmState::Seen& seen) const {
     platform_.logger.Info("alarm.off", {});
     return;
   }
+  const LargestVhosts largest = platform_.find_largest_vhosts();
   platform_.logger.Warning("alarm.on", {{"why", seen.alarms.Reason()},
                                         {"memory_used", seen.resources.memory_used},
                                         {"memory_used_max", seen.limits.memory_used_max},
                                         {"disk_free", seen.resources.disk_free},
-                                        {"disk_free_min", seen.limits.disk_free_min}});
+                                        {"disk_free_min", seen.limits.disk_free_min},
+                                        {"vhosts_by_memory", largest.by_memory},
+                                        {"vhosts_by_stored_bytes", largest.by_stored_bytes}});
 }
 
 }  // namespace warren::broker

@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "broker/limits/alarm_state.h"
 #include "broker/limits/alarms.h"
+#include "broker/limits/largest_vhosts.h"
 #include "broker/limits/memory_in_use.h"
 
 namespace warren::broker {
@@ -25,6 +26,7 @@ class ResourceMonitor {
     std::function<void(bool)> want_disk_space;
     // The alarms have changed.
     std::function<void(const Alarms& before, const Alarms& now)> on_alarms;
+    std::function<LargestVhosts()> find_largest_vhosts;
     base::Logger logger;
   };
   explicit ResourceMonitor(Platform platform) : platform_(std::move(platform)) {}

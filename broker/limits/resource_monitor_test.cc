@@ -40,6 +40,7 @@ class ResourceMonitorTest : public ::testing::Test {
        .log_is_short_of_space = [this] { return log_is_short_; },
        .want_disk_space = [this](bool wants) { wants_space_ = wants; },
        .on_alarms = [this](const Alarms&, const Alarms& now) { alarms_.push_back(now.Reason()); },
+       .find_largest_vhosts = [] { return LargestVhosts(); },
        .logger = {}}};
 };
 

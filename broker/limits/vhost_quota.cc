@@ -206,6 +206,12 @@ void VhostQuota::Tick(const std::vector<raft::NodeId>& reachable) {
   for (uint64_t& each : *per_second_) each = (each * 1000 + ms / 2) / ms;
 }
 
+QuotaReport VhostQuota::KnownBytes() const {
+  const absl::MutexLock lock(&mutex_);
+  return {.stored_bytes = Total(Of(Gauge::kStored), &QuotaReport::stored_bytes),
+          .memory_bytes = Total(OwnMemory(), &QuotaReport::memory_bytes)};
+}
+
 std::vector<QuotaUse> VhostQuota::Describe() const {
   const absl::MutexLock lock(&mutex_);
   std::vector<QuotaUse> all;

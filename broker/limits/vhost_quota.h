@@ -95,6 +95,7 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   // Forgets the reports of all other nodes, and updates the rates of Describe(). Call periodically.
   void Tick(const std::vector<raft::NodeId>& reachable);
   std::vector<QuotaUse> Describe() const;  // In the order of Quota.
+  QuotaReport KnownBytes() const;          // The sum of this node and of the latest reports.
 
  private:
   friend class QuotaCharge;

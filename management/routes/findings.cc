@@ -1,5 +1,6 @@
 // The route for the problems of the cluster.
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,7 +17,8 @@ using operations::Finding;
 bool IsVisible(const Finding& finding, const Request& request, const VisibleVhosts& vhosts) {
   if (finding.kind == "unsafe_configuration") return request.IsAdministrator();
   if (request.MayMonitor()) return true;
-  if (finding.object.type == "queue" || finding.object.type == "exchange")
+  const std::string_view type = finding.object.type;
+  if (type == "queue" || type == "exchange" || type == "quota")
     return vhosts.Has(finding.object.vhost);
   return finding.kind == "no_majority" || finding.kind == "blocked_publishers" ||
          finding.kind == "missing_data" || finding.kind == "replaced_site";
@@ -68,7 +70,9 @@ net::HttpResponse ListFindings(const Context& context, const Request& request) {
   for (const Finding& each : *all) {
     if (vhost != nullptr && each.object.vhost != *vhost) continue;
     if (queue != nullptr && (each.object.type != "queue" || each.object.name != *queue)) continue;
-    if (IsVisible(each, request, vhosts)) findings.push_back(each);
+    if (!IsVisible(each, request, vhosts)) continue;
+    findings.push_back(each);
+    if (!request.MayMonitor()) findings.back().for_monitors.clear();
   }
   json::array rows;
   for (const api::Finding& row : ToMergedRows(findings)) rows.push_back(FindingToJson(row));

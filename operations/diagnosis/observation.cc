@@ -266,9 +266,11 @@ Observation Observe(const Context& context) {
   if (seen.HasMajority()) seen.backup = GetBackupStatus(context);
   if (context.host.HasStarted()) {
     AddStreamCopies(context, *topology, &seen.queues);
-    context.LookAtState([&seen](const cluster::State& state) {
+    context.LookAtState([&](const cluster::State& state) {
       for (const auto& [name, vhost] : state.vhosts()) AddPolicies(vhost, state, &seen);
+      seen.largest_vhosts = broker::FindLargestVhosts(state, context.broker.quotas());
     });
+    seen.vhosts = ListVhostUse(context);
   }
   if (is_silent || !seen.HasMajority() || !context.host.HasStarted()) {
     for (ObservedQueue& queue : seen.queues) queue.has_leader = true;

@@ -11,9 +11,11 @@
 
 #include "absl/time/time.h"
 
+#include "broker/limits/largest_vhosts.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/context.h"
 #include "operations/policy_notes.h"
+#include "operations/quotas.h"
 #include "proto/backup_admin.pb.h"
 #include "proto/standby_admin.pb.h"
 
@@ -72,6 +74,8 @@ struct Observation {
   std::vector<std::shared_ptr<const cluster::Policy>> outdated_policies{};
   api::BackupStatus backup{};
   std::vector<std::pair<std::shared_ptr<const cluster::Policy>, MirroringNote>> mirroring_notes{};
+  std::vector<VhostUse> vhosts{};
+  broker::LargestVhosts largest_vhosts{};
 
   // The reports of the nodes that have answered.
   std::vector<const reports::Recent*> Reports() const;

@@ -88,6 +88,16 @@ bool IsMeantToWait(const ObservedQueue& queue) {
   return HasNameOfWaitingQueue(record.name) || queue.state->head() != State::HEAD_ORDINARY;
 }
 
+std::string LargestVhostsText(const Observation& seen, bool is_memory) {
+  const broker::LargestVhosts& largest = seen.largest_vhosts;
+  std::string text;
+  if (is_memory && !largest.by_memory.empty())
+    absl::StrAppend(&text, " Virtual hosts with the most memory: ", largest.by_memory, ".");
+  if (!largest.by_stored_bytes.empty())
+    absl::StrAppend(&text, " Virtual hosts that store the most: ", largest.by_stored_bytes, ".");
+  return text;
+}
+
 std::string TimeText(absl::Duration duration) {
   if (duration < absl::Minutes(2)) return absl::StrCat(absl::ToInt64Seconds(duration), " s");
   if (duration < absl::Hours(2)) return absl::StrCat(absl::ToInt64Minutes(duration), " min");

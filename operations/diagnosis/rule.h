@@ -33,6 +33,7 @@ RuleFn FindHungDisk;
 RuleFn FindMirroredQueues;
 RuleFn FindCopySetAside;
 RuleFn FindUncopiedStream;
+RuleFn FindVhostQuota;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -56,6 +57,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"slow_disk", FindSlowDisk},
     {"repeated_elections", FindRepeatedElections},
     {"alarm_forecast", FindAlarmForecast},
+    {"vhost_quota", FindVhostQuota},
     {"lagging_replica", FindLaggingReplica},
     {"lost_redundancy", FindLostRedundancy},
     {"mirrored_queues", FindMirroredQueues},
@@ -109,6 +111,9 @@ bool Grows(std::span<const uint64_t> samples);
 
 // Returns whether the queue's messages are meant to wait without a consumer.
 bool IsMeantToWait(const ObservedQueue& queue);
+
+// Returns Finding::for_monitors of an alarm. Stored messages can need memory too.
+std::string LargestVhostsText(const Observation& seen, bool is_memory);
 
 std::string TimeText(absl::Duration duration);            // "45 s", "14 min", "3 h"
 std::string BytesText(uint64_t bytes);                    // "1.5 GB"

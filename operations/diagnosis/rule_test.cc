@@ -385,6 +385,25 @@ TEST_F(RuleTest, DifferentUnsafeSettingsStayApart) {
   EXPECT_EQ(ToMergedRows(Judge(seen_)).size(), 4u);
 }
 
+TEST_F(RuleTest, AQuotaIsAWarningBeforeItIsReachedUnlessItIsARateOrZero) {
+  seen_.vhosts = {{.vhost = "shop",
+                   .quotas = {{.name = "max-queues", .used = 7, .limit = 10, .fill = 0.7},
+                              {.name = "max-stored-bytes", .limit = 1000, .fill = 0.85},
+                              {.name = "max-connections", .used = 0, .limit = 0, .fill = 1},
+                              {.name = "max-byte-rate", .used = 9, .limit = 10, .fill = 0.9},
+                              {.name = "max-memory-bytes", .used = 5000}}}};
+  EXPECT_THAT(Found(),
+              ElementsAre("warning vhost_quota max-stored-bytes",
+                          "info vhost_quota max-connections", "info vhost_quota max-byte-rate"));
+  EXPECT_THAT(First().evidence, HasSubstr("at least 85 % of its max-stored-bytes"));
+}
+
+TEST_F(RuleTest, ADiskAlarmNamesOnlyTheVhostsThatStoreTheMost) {
+  seen_.largest_vhosts = {.by_memory = "'mail' 2.0 MB", .by_stored_bytes = "'shop' 9.0 MB"};
+  Report('b', "disk { has_alarm: true }");
+  EXPECT_EQ(First().for_monitors, " Virtual hosts that store the most: 'shop' 9.0 MB.");
+}
+
 TEST_F(RuleTest, RepeatedFindingsAreOneRowAboutTheWorstObject) {
   for (int i = 1; i <= 20; ++i)
     Queue(absl::StrCat("q", i), absl::StrCat("head: HEAD_ORDINARY oldest_seconds: 99 ready: ", i));

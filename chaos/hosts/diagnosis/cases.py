@@ -51,7 +51,7 @@ def faults_of_applications_are_diagnosed(scene):
              incidents.a_client_declares_a_queue_for_each_request, incidents.a_shovel_loses_its_destination,
              incidents.a_shovel_is_too_slow, incidents.an_upstream_refuses_the_password,
              incidents.backups_have_stopped, incidents.guest_can_log_in_from_anywhere,
-             incidents.a_policy_names_an_unknown_node)
+             incidents.a_policy_names_an_unknown_node, incidents.a_vhost_nears_its_quota)
 
 
 @_case(disk="2g", faulty_disk=True)

@@ -91,6 +91,15 @@ def a_queue_is_full(scene):
     worker.pause = 0
 
 
+def a_vhost_nears_its_quota(scene):
+    scene.api("PUT", "/vhosts/team", {})
+    scene.api("POST", "/definitions/team", {"queues": [{"name": f"q{number}", "durable": True} for number in range(9)]})
+    yield Expected("vhost_quota", "max-queues", says="90 %"),
+    scene.api("PUT", "/vhost-limits/team/max-queues", {"value": 10})
+    yield
+    scene.api("PUT", "/vhost-limits/team/max-queues", {"value": 100})
+
+
 def a_binding_is_deleted(scene):
     binding = "/bindings/%2F/e/shop/q/orders"
     scene.api("PUT", "/exchanges/%2F/shop", {"type": "direct", "durable": True})

@@ -46,7 +46,8 @@ void FindAlarmForecast(const Observation& seen, Findings* found) {
                                     "transient queues that grow."
                                   : "Look for queues and streams that grow, and for other programs "
                                     "on that disk; or enlarge it.",
-           .weight = -absl::ToDoubleSeconds(left)});
+           .weight = -absl::ToDoubleSeconds(left),
+           .for_monitors = LargestVhostsText(seen, is_memory)});
     }
   }
 }

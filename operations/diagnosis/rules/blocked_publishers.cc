@@ -41,7 +41,8 @@ void FindBlockedPublishers(const Observation& seen, Findings* found) {
                                     "; its limit is ", BytesText(node->memory().limit()), "."),
            .next_step =
                "Run `warrenctl memory_breakdown` on that node. Consume the longest transient "
-               "queues, or raise the limit with `warrenctl set_vm_memory_high_watermark`."});
+               "queues, or raise the limit with `warrenctl set_vm_memory_high_watermark`.",
+           .for_monitors = LargestVhostsText(seen, /*is_memory=*/true)});
     }
     if (node->disk().has_alarm()) {
       found->push_back(
@@ -53,7 +54,8 @@ void FindBlockedPublishers(const Observation& seen, Findings* found) {
                                     BytesText(node->disk().limit()),
                                     ", and the log needs room for new segments."),
            .next_step =
-               "Enlarge the disk, delete other files on it, or consume the longest queues."});
+               "Enlarge the disk, delete other files on it, or consume the longest queues.",
+           .for_monitors = LargestVhostsText(seen, /*is_memory=*/false)});
     }
   }
   FindStandbyAlarm(seen, found);
