@@ -44,6 +44,7 @@ export function Health({ queue, diagnosis }: { queue: Row; diagnosis: Diagnosis 
 function pageOf(type: string, { vhost, name }: Row, shovels: Row[] = []): string | undefined {
   if (type === "queue") return to("queues", vhost, name);
   if (type === "exchange") return to("exchanges", vhost, name || "amq.default");
+  if (type === "quota") return to("limits");
   if (type === "vhost") return list("queues", { vhost: vhost || name });
   if (!mayMonitor.value) return undefined;
   const isShovel = shovels.some((each) => each.name === name && (each.vhost ?? "") === vhost);

@@ -1,9 +1,10 @@
 import { api, command, type Call } from "../base/call";
+import { atLeast, byteRate, bytes, count, percent, rate } from "../base/format";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { to } from "../base/route";
 import { isAdministrator } from "../base/session";
-import { Panel, Problem } from "../parts/bits";
+import { Meter, Panel, Problem } from "../parts/bits";
 import { ask } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
@@ -14,6 +15,13 @@ const LIMITS: Record<Kind, [string, string][]> = {
   vhost: [
     ["max-connections", "connections"],
     ["max-queues", "queues"],
+    ["max-stored-bytes", "bytes of stored messages"],
+    ["max-definition-bytes", "bytes of definitions"],
+    ["max-memory-bytes", "bytes of memory for clients"],
+    ["max-message-rate", "messages per second"],
+    ["max-byte-rate", "bytes per second"],
+    ["max-connection-rate", "new connections per second"],
+    ["max-declaration-rate", "declarations per second"],
   ],
   user: [
     ["max-connections", "connections"],
@@ -131,10 +139,56 @@ function Table({ kind }: { kind: Kind }) {
   );
 }
 
+function amount(quota: string, value: unknown): string {
+  if (quota === "max-byte-rate") return byteRate(value);
+  return (quota.endsWith("-bytes") ? bytes : quota.endsWith("-rate") ? rate : count)(value);
+}
+
+const QUOTA_COLUMNS: Column[] = [
+  { label: "Virtual host", field: "vhost" },
+  { label: "Quota", field: "quota" },
+  { label: "Used", field: "used", number: true, show: (row) => amount(row.quota, row.used) },
+  {
+    label: "Allowed",
+    field: "limit",
+    number: true,
+    show: (row) =>
+      row.limit === null ? "unlimited" : amount(row.quota, row.limit) + (row.is_default ? " (default)" : ""),
+  },
+  {
+    label: "Share",
+    field: "fill",
+    show: ({ used, limit, fill }) => {
+      const label = used === null ? atLeast(percent(fill)) : percent(fill);
+      return limit === null ? "" : <Meter used={fill} total={1} label={label} />;
+    },
+  },
+];
+
+// Shows all quotas of one virtual host. Without `vhost`, it shows those in use of all virtual hosts, fullest first.
+export function Quotas({ vhost }: { vhost?: string }) {
+  const { data, error } = useLive<Row[]>(vhost ? api("vhost-quotas", vhost) : "/api/vhost-quotas");
+  const rows = data?.flatMap((each) =>
+    Object.entries<Row>(each.quotas).map(([quota, use]): Row => ({ vhost: each.vhost, quota, ...use })),
+  );
+  return (
+    <Panel title="Use of quotas">
+      <Problem error={error} />
+      <LocalTable
+        name="quotas"
+        rows={vhost ? rows : rows?.filter((row) => row.used || row.fill).sort((a, b) => b.fill - a.fill)}
+        columns={QUOTA_COLUMNS.slice(vhost ? 1 : 0)}
+        rowKey={(row) => `${row.vhost} ${row.quota}`}
+      />
+    </Panel>
+  );
+}
+
 export const Limits = () => (
   <>
     <h1>Limits</h1>
     <Table kind="vhost" />
+    <Quotas />
     <Table kind="user" />
   </>
 );

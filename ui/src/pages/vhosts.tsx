@@ -7,7 +7,7 @@ import { Badge, Facts, Fold, NotLoaded, Panel, Problem } from "../parts/bits";
 import { ask } from "../parts/dialog";
 import { Action, Check, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
-import { SetLimit } from "./limits";
+import { Quotas, SetLimit } from "./limits";
 import { Permissions } from "./users";
 
 // Formats a sum over the queues of a virtual host. It lacks the queues that no reachable node leads.
@@ -170,6 +170,7 @@ export function Vhost({ name }: { name: string }) {
           ]}
         />
       </Panel>
+      <Quotas vhost={name} />
       <Permissions vhost={name} />
       <Fold title="Limits">
         <SetLimit kind="vhost" name={name} />

@@ -43,8 +43,12 @@ story("a virtual host is added, limited and deleted", async ({ page, open }) => 
   await form.getByLabel("To", { exact: true }).fill("3");
   await form.getByRole("button", { name: "Set limit" }).click();
   await see(page, "The limit was saved.");
+  await form.getByLabel("Limit the number of").selectOption("max-stored-bytes");
+  await form.getByLabel("To", { exact: true }).fill("1048576");
+  await form.getByRole("button", { name: "Set limit" }).click();
+  await row(page, "max-stored-bytes").getByText("1.0 MiB").waitFor();
   await open("#/limits");
-  await row(page, "test/1").getByText("max-queues").waitFor();
+  await row(page, /test\/1.*max-queues/).waitFor();
   await open("#/vhosts/test%2F1");
   await page.getByRole("button", { name: "Delete…" }).click();
   await confirm(page, "test/1");
