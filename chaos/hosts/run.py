@@ -6,6 +6,7 @@
   warren-chaos run slow-world          recovery with a slow network, DNS, CPU and disk
   warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
   warren-chaos run standby             promotions and losses of data at two sites, for 10 minutes
+  warren-chaos run tenants             a hostile vhost must not harm the others, for 10 minutes
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 

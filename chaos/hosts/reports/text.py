@@ -51,7 +51,9 @@ def figures(reports):
               if "measured" in report and not report["totals"] and not report["scenario"].startswith("planted/")]
     totals, worst, times = collections.Counter(), {}, {}
     for report in reports:
-        totals.update(report.get("totals", {}))
+        for name, value in report.get("totals", {}).items():
+            is_peak = name.endswith(("wait_ms", "_percent"))
+            totals[name] = max(totals[name], value) if is_peak else totals[name] + value
         for name, values in report.get("measured", {}).items():
             if name.startswith("standby."):
                 worst[f"{name}.s"] = max(worst.get(f"{name}.s", 0), *values)

@@ -1,0 +1,212 @@
+"""The attacks with the protocols for messages. Each function takes a Tenant, and is called again and again."""
+
+import itertools
+
+from chaos.hosts.tenants.hostile import FRAME_MAX, MESSAGE_MAX, VHOST, http_request, method, stream_frame, stream_request
+from tests.harness.amqp import wire
+from tests.harness.amqp.wire import Value
+from tests.harness.stream_app import entry
+from tests.harness.stream_client import FIRST, u8, u16, u64
+
+_BODY = bytes(MESSAGE_MAX)
+_TABLE = {"padding": "p" * 120_000}  # It almost fills a frame.
+_DECLARE_OK = b"\0\x32\0\x0b"
+_QUORUM = {"x-queue-type": "quorum"}
+
+
+def _table(fields):
+    return {name: Value({str: "S", bool: "t", int: "l"}[type(each)], each) for name, each in fields.items()}
+
+
+def _queue(name, arguments, durable=True):
+    return method("queue.declare", {"queue": name, "durable": durable, "arguments": _table(arguments)})
+
+
+def _bind(queue, exchange, key="", arguments=None):
+    return method("queue.bind", {"queue": queue, "exchange": exchange, "routing-key": key,
+                                 "arguments": _table(arguments or {})})
+
+
+def _fan_out(exchange, count):
+    queues = [f"{exchange}-{number}" for number in range(count)]
+    return (method("exchange.declare", {"exchange": exchange, "type": "fanout", "durable": True})
+            + b"".join(_queue(name, _QUORUM) + _bind(name, exchange) for name in queues))
+
+
+def _message(key, body, exchange="", headers=None, channel=1):
+    return (method("basic.publish", {"exchange": exchange, "routing-key": key}, channel)
+            + wire.content_frames(channel, {"delivery-mode": 2, "headers": _table(headers or {})}, body, FRAME_MAX))
+
+
+def _flood(peer, frames, times, reads=True):
+    for _ in range(times):
+        peer.send(frames, reads=reads)
+
+
+# ---- AMQP 0-9-1
+
+
+def largest_messages(tenant):
+    for name, arguments, durable, confirms in (("replicated", _QUORUM, True, True),
+                                               ("in-memory", {"x-queue-type": "classic"}, False, False)):
+        peer = tenant.amqp()
+        peer.send(_queue(name, arguments, durable), method("confirm.select") * confirms)
+        _flood(peer, _message(name, _BODY), 10)
+
+
+def most_messages(tenant):
+    peer = tenant.amqp()
+    peer.send(_fan_out("many", 20))
+    _flood(peer, _message("", bytes(100), "many") * 1000, 20)
+
+
+def headers_without_bodies(tenant):
+    peer = tenant.amqp()
+    peer.send(_queue("headers", _QUORUM | {"x-max-length-bytes": 1000}))
+    _flood(peer, _message("headers", b"", headers=_TABLE), 200)
+
+
+def delayed_messages(tenant):
+    peer = tenant.amqp()
+    peer.send(method("exchange.declare", {"exchange": "later", "type": "x-delayed-message", "durable": True,
+                                          "arguments": _table({"x-delayed-type": "fanout"})}),
+              _queue("delayed", _QUORUM | {"x-max-length-bytes": MESSAGE_MAX}), _bind("delayed", "later"))
+    _flood(peer, _message("", _BODY, "later", {"x-delay": 10**9}), 10)
+
+
+def dead_letters_that_multiply(tenant):
+    peer = tenant.amqp()
+    peer.send(_fan_out("dead", 10), _queue("dying", _QUORUM | {"x-message-ttl": 0, "x-dead-letter-exchange": "dead"}))
+    _flood(peer, _message("dying", bytes(200_000)), 100)
+
+
+def consumers_that_never_read(tenant):
+    for name, kind, arguments in (("unacked", "quorum", {}), ("replayed", "stream", {"x-stream-offset": "first"})):
+        peer = tenant.amqp()
+        peer.send(_queue(name, {"x-queue-type": kind}), method("basic.qos", {"prefetch-count": 65535}),
+                  method("basic.consume", {"queue": name, "arguments": _table(arguments)}))
+        _flood(peer, _message(name, _BODY), 2, reads=False)
+
+
+def messages_without_an_end(tenant):
+    peer = tenant.amqp()
+    for channel in range(2, 12):
+        last_frame = MESSAGE_MAX % (FRAME_MAX - 8) + 8
+        peer.send(method("channel.open", channel=channel), _message("nowhere", _BODY, channel=channel)[:-last_frame])
+
+
+def transactions_without_an_end(tenant):
+    peer = tenant.amqp()
+    peer.send(_queue("uncommitted", _QUORUM), method("tx.select"))
+    _flood(peer, _message("uncommitted", _BODY), 10)
+
+
+def most_channels_and_consumers(tenant):
+    peer = tenant.amqp()
+    peer.send(_queue("idle", _QUORUM), reads=False)
+    peer.expect(_DECLARE_OK)
+    for channel in range(2, 2048):
+        arguments = _table(_TABLE if channel % 10 == 0 else {})
+        peer.send(method("channel.open", channel=channel),
+                  method("basic.consume", {"queue": "idle", "arguments": arguments}, channel))
+
+
+def most_connections(tenant):
+    for _ in range(20):
+        tenant.hold(5672).send(wire.PROTOCOL_HEADER)  # This handshake never ends.
+        tenant.amqp()
+
+
+def largest_definitions(tenant):
+    peer = tenant.amqp()
+    peer.send(_queue("bound", _QUORUM))
+    for _ in range(20):
+        peer.send(_bind("bound", "amq.headers", tenant.new_name(), _TABLE), reads=False)
+        peer.expect(method("queue.bind-ok"))
+
+
+def most_queues(tenant):
+    peer = tenant.amqp()
+    for number in range(50):
+        name = tenant.new_name()
+        peer.send(_queue(name, _QUORUM), method("queue.delete", {"queue": name}) * (number % 2), reads=False)
+        peer.expect(_DECLARE_OK)
+
+
+# ---- Links and redrives
+
+
+def links(tenant):
+    """One shovel multiplies messages in a circle. The others are as large as possible."""
+    local = f"amqp:///{VHOST}"
+    tenant.amqp().send(_fan_out("circle", 2), _message("", _BODY, "circle"))
+    shovel = {"src-uri": local, "src-queue": "circle-0", "dest-uri": local, "dest-exchange": "circle"}
+    tenant.api("PUT", f"/parameters/shovel/{VHOST}/circle", {"value": shovel})
+    tenant.api("PUT", f"/policies/{VHOST}/federated", {"pattern": "^circle", "definition": {"federation-upstream-set": "all"}})
+    for uris in (90_000, 1000, 1):
+        tenant.api("PUT", f"/parameters/shovel/{VHOST}/{tenant.new_name()}",
+                   {"value": shovel | {"dest-uri": ["amqp://127.0.0.1:1"] * uris, "workers": 64, "paused": uris > 1}})
+        tenant.api("PUT", f"/parameters/federation-upstream/{VHOST}/{tenant.new_name()}",
+                   {"value": {"uri": ["amqp://127.0.0.1:1"] * uris}})
+
+
+def slowest_redrives(tenant):
+    """A redrive waits for the single active consumer, which never acknowledges."""
+    peer, name = tenant.amqp(), tenant.new_name()
+    peer.send(_queue(name, {"x-queue-type": "classic", "x-single-active-consumer": True, "x-expires": 30_000}),
+              _message(name, b"") * 2, method("basic.qos", {"prefetch-count": 1}), method("basic.consume", {"queue": name}),
+              reads=False)
+    peer.expect(b"\0\x3c\0\x3c")  # basic.deliver
+    for _ in range(20):
+        tenant.hold(15672).send(http_request("POST", f"/queues/{VHOST}/{name}/redrive", b'{"rate": 1}'))
+
+
+# ---- STOMP and the stream protocol
+
+
+def _stomp(tenant, over_websocket):
+    send = b"SEND\ndestination:/queue/stomp\n%scontent-length:%d\n\n%s\0"
+    _flood(tenant.stomp(over_websocket), send % (b"", len(_BODY), _BODY), 5)
+    peer = tenant.stomp(over_websocket)
+    peer.send(b"BEGIN\ntransaction:t\n\n\0")
+    _flood(peer, send % (b"transaction:t\n", len(_BODY), _BODY), 5)
+    tenant.stomp(over_websocket).send(
+        *(b"SUBSCRIBE\nid:%d\nack:client\ndestination:/queue/stomp\n\n\0" % number for number in range(500)))
+    tenant.stomp(over_websocket).send((send % (b"", len(_BODY), _BODY))[:-10])
+
+
+def stomp(tenant):
+    _stomp(tenant, over_websocket=False)
+
+
+def stomp_over_websocket(tenant):
+    _stomp(tenant, over_websocket=True)
+
+
+def _with_stream(tenant):
+    """A segment is deleted only as a whole, so the stream's limit has no effect."""
+    peer = tenant.stream()
+    peer.send(stream_request("create", "log", {"max-length-bytes": "1000000", "stream-max-segment-size-bytes": "3000000000"}),
+              reads=False)
+    peer.expect(b"\x80\x0d\0\1")
+    return peer
+
+
+def largest_stream_messages(tenant):
+    peer, ids = _with_stream(tenant), itertools.count()
+    peer.send(stream_request("declare_publisher", u8(1), "", "log"))
+    for size, count in ((1_000_000, 1), (10, 2000)) * 10:
+        peer.send(stream_frame("publish", u8(1), [u64(next(ids)) + entry(bytes(size)) for _ in range(count)]))
+
+
+def largest_stream_subscriptions(tenant):
+    peer = _with_stream(tenant)
+    filters = {f"filter.{number}": f"{number:04}" + "f" * 1000 for number in range(120)}
+    for number in range(256):
+        peer.send(stream_request("subscribe", u8(number), "log", FIRST, u16(1000), filters if number % 2 else {}), reads=False)
+
+
+ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages, dead_letters_that_multiply,
+       consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
+       most_connections, largest_definitions, most_queues, links, slowest_redrives, stomp, stomp_over_websocket,
+       largest_stream_messages, largest_stream_subscriptions)
