@@ -64,6 +64,7 @@ class GuideTest(unittest.TestCase):
         follow("6.", readers[:1])
         for node in nodes:  # The replicas of the new queue catch up.
             await_that(lambda: node.attempt("check_if_node_is_quorum_critical").returncode == 0, "it is not needed")
+        follow("A shared cluster", readers[:1])
         follow("Checklist", readers)
         left = [block for block in blocks if not block.has_run]
         self.assertEqual([block.not_run for block in left], ["it needs systemd"])
