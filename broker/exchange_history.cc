@@ -37,7 +37,7 @@ void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& 
     base::BytesChain content = recent.content;
     // Like all deliveries of the history, this is not guaranteed: if the queue or its vhost has no
     // room, the rest is skipped.
-    if (!meter->TryReserve(**queue, content.size(), Overdraft::kNone)) return;
+    if (!meter->TryReserve(**queue, DemandIn(**queue, content.size()), Overdraft::kNone)) return;
     if (!handle->Publish(nullptr, {}, std::move(message), std::move(content))) return;
   }
 }

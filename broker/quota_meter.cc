@@ -114,8 +114,10 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
     }
     bytes = std::max(bytes, group->entry_sizes().bytes());
   }
-  if (measured.charge.quota() != quota.get())
-    measured.charge = QuotaCharge(std::move(quota), VhostQuota::Gauge::kStored);
+  const auto gauge =
+      queue.is_on_disk() ? VhostQuota::Gauge::kStored : VhostQuota::Gauge::kStoredInMemory;
+  if (measured.charge.quota() != quota.get() || measured.charge.gauge() != gauge)
+    measured.charge = QuotaCharge(std::move(quota), gauge);
   measured.charge.Set(counts_here ? bytes : 0);
   if (bytes == 0) measured_.erase(queue.group);
   return is_exact;
@@ -128,10 +130,10 @@ void QuotaMeter::KeepUntilMeasured(replication::GroupId group, QuotaCharge reser
   kept = std::move(reserved);
 }
 
-bool QuotaMeter::TryReserve(const cluster::Queue& queue, uint64_t bytes, Overdraft overdraft) {
+bool QuotaMeter::TryReserve(const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft) {
   const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(queue.vhost);
   QuotaCharge reserved;
-  if (quota != nullptr && quota->Reserve(bytes, overdraft, &reserved)) return false;
+  if (quota != nullptr && quota->Reserve(demand, overdraft, &reserved)) return false;
   KeepUntilMeasured(queue.group, std::move(reserved));
   return true;
 }

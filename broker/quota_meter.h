@@ -41,7 +41,7 @@ class QuotaMeter {
   // Call after the reserved bytes were passed to the queue's handle.
   void KeepUntilMeasured(replication::GroupId group, QuotaCharge reserved);
   // Reserves bytes and keeps them, for a caller that then passes them to the queue's handle.
-  bool TryReserve(const cluster::Queue& queue, uint64_t bytes, Overdraft overdraft);
+  bool TryReserve(const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft);
   void Report(const std::string& vhost);  // Requires: Platform::reports.
 
  private:

@@ -139,9 +139,10 @@ void ShardBroker::BeginDeadLetters() {
        .now = [this] { return shard_->Now(); },
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
        .logger = logger_,
+       .quotas = &shared_->quotas,
        .try_reserve =
-           [this](const cluster::Queue& queue, uint64_t bytes) {
-             return quota_meter_->TryReserve(queue, bytes, Overdraft::kDeadLetters);
+           [this](const cluster::Queue& queue, StoreDemand demand) {
+             return quota_meter_->TryReserve(queue, demand, Overdraft::kDeadLetters);
            }});
 }
 

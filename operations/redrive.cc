@@ -241,9 +241,12 @@ class Redriver {
     if (quota == nullptr || !quota->limits_publishers()) return count;
     broker::QuotaWait wait;
     uint64_t fitting = 0;
-    for (uint64_t bytes = 0; fitting < count; ++fitting, turn_ = {}) {
+    for (broker::StoreDemand demand; fitting < count; ++fitting, turn_ = {}) {
       const size_t size = selected_[fitting].letter.copy.content.size();
-      wait = quota->HasRoomFor(bytes += size, broker::Overdraft::kConsumer)
+      broker::QueuePointer target;
+      if (context_.FindQueue(queue_->vhost, selected_[fitting].source, &target).ok())
+        demand += broker::DemandIn(*target, size);
+      wait = quota->HasRoomFor(demand, broker::Overdraft::kConsumer)
                  ? quota->Await(broker::MessageDemand(1, size), &turn_)
                  : broker::QuotaWait{.time = absl::InfiniteDuration()};
       if (wait) break;

@@ -175,7 +175,7 @@ class ClientContext : public Client {
   };
   struct AtQuota {
     base::MonotonicTime until;  // At least.
-    uint64_t bytes = 0;         // The size for which the vhost had no room.
+    StoreDemand demand = {};    // The size for which the vhost had no room.
   };
   void OnLogin(Login login);
   void AnswerLogin();

@@ -95,7 +95,7 @@ void ClientContext::AwaitConnectionRate(const std::string& vhost,
 void ClientContext::NoteAtQuota(const QuotaWait& wait) {
   if (is_leaving_) return;
   const bool is_new = !at_quota_;
-  at_quota_ = AtQuota{.until = platform_.now() + 2 * kQuotaRetryMax, .bytes = wait.bytes};
+  at_quota_ = AtQuota{.until = platform_.now() + 2 * kQuotaRetryMax, .demand = wait.demand};
   if (!is_new) return;
   Announce(quota_->WhyStopped(wait.cause));
   CheckQuota();
@@ -103,7 +103,7 @@ void ClientContext::NoteAtQuota(const QuotaWait& wait) {
 
 void ClientContext::CheckQuota() {
   const Overdraft overdraft = Consumes() ? Overdraft::kConsumer : Overdraft::kNone;
-  if (platform_.now() < at_quota_->until || !quota_->HasRoomFor(at_quota_->bytes, overdraft))
+  if (platform_.now() < at_quota_->until || !quota_->HasRoomFor(at_quota_->demand, overdraft))
     return platform_.post_after(kQuotaRetryMax, lifetime_.Guard([this] { CheckQuota(); }));
   at_quota_.reset();
   MaybeUnblock();

@@ -2,7 +2,7 @@ warren_library(
   NAME broker_dead_letters
   SOURCES dead_letter_publisher.cc death_headers.cc
   DEPS
-    warren::amqp warren::base warren::base_logging warren::broker_message warren::broker_ports
+    warren::amqp warren::base warren::base_logging warren::broker_limits warren::broker_message warren::broker_ports
     warren::publishing warren::queue warren::topology absl::any_invocable absl::flat_hash_map)
 
 warren_test(

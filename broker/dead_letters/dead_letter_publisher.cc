@@ -226,20 +226,34 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
     return Routed::kAwaitsRestore;
   if (routed.queue_count() == 0) return Routed::kNowhere;
-  if (!ReserveCopies(routed)) return Routed::kAwaitsQuota;
+  if (!ReserveCopies(letter, queue, routed)) return Routed::kAwaitsQuota;
   SendAll(letter, routed, confirm);
   return Routed::kSent;
 }
 
-// Otherwise a client could multiply its messages without end. No quota stops a standby.
-bool DeadLetterPublisher::ReserveCopies(const RoutingResult& routed) const {
-  const size_t further = routed.queue_count() - 1;
-  if (further == 0 || platform_.try_reserve == nullptr ||
-      platform_.topology()->site().role == cluster::SiteRole::kStandby)
+// Otherwise a client could multiply its messages without end. No quota stops a standby or a
+// switchover.
+bool DeadLetterPublisher::ReserveCopies(const Letter& letter, const cluster::Queue& source,
+                                        const RoutingResult& routed) const {
+  const auto quota = platform_.quotas == nullptr ? nullptr : platform_.quotas->Find(source.vhost);
+  if (quota == nullptr || !quota->limits_publishers() ||
+      !platform_.topology()->site().ServesClients())
     return true;
-  const auto copy = std::ranges::find_if(
-      routed.copies, [](const RoutedMessage& each) { return !each.queues.empty(); });
-  return platform_.try_reserve(**copy->queues.front(), further * copy->content.size());
+  StoreDemand demand;
+  const cluster::Queue* target = nullptr;  // One in memory, if there is any.
+  for (const RoutedMessage& copy : routed.copies) {
+    for (const QueuePointer* const each : copy.queues) {
+      demand += DemandIn(**each, copy.content.size());
+      if (target == nullptr || !(*each)->is_on_disk()) target = each->get();
+    }
+  }
+  const StoreDemand freed = DemandIn(source, letter.dead.content.size());
+  demand.bytes -= std::min(demand.bytes, freed.bytes);
+  demand.in_memory -= std::min(demand.in_memory, freed.in_memory);
+  // A chain of queues could make a small message a thousand times as large, by its x-death.
+  const bool only_moves =
+      routed.queue_count() == 1 && (target->is_on_disk() || !source.is_on_disk());
+  return only_moves ? !quota->IsFarBeyondRoom(demand) : platform_.try_reserve(*target, demand);
 }
 
 // The wait has no limit, so the letter must not be in memory only.

@@ -17,6 +17,7 @@
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "broker/dead_letters/death_headers.h"
+#include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/queue_handle.h"
@@ -46,8 +47,9 @@ namespace warren::broker {
 // A dead letter whose route an unfinished restore has not completed is held here. The later ones of
 // its source queue stay in the log meanwhile.
 //
-// A dead letter for one queue only moves, so no quota stops it. One for several queues needs room
-// in its vhost. Without room, its source queue stores it and retries later, also with at-most-once.
+// A dead letter needs room in its vhost for further copies, and for a move from disk to memory. Its
+// headers grow too. Without room, its source queue stores it and retries later, also with
+// at-most-once.
 //
 // Stored queues, policies and messages may come from another version of Warren. Invalid data never
 // stops the process: the dead letter is published or dropped.
@@ -74,8 +76,9 @@ class DeadLetterPublisher final : public QueuePublisher {
     // Runs the task in a later turn of the shard.
     std::function<void(absl::AnyInvocable<void()>)> defer;
     base::Logger logger;
-    // Returns whether the vhost of the queue may store these further bytes there. Null: always.
-    std::function<bool(const cluster::Queue&, uint64_t bytes)> try_reserve = nullptr;
+    const VhostQuotas* quotas = nullptr;  // If it is null, `try_reserve` is not called.
+    // Returns whether the vhost of the queue may store these further bytes there.
+    std::function<bool(const cluster::Queue&, StoreDemand)> try_reserve = nullptr;
   };
   DeadLetterPublisher() = default;
   // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader
@@ -129,7 +132,8 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool Publish(const Letter& letter);
   enum class Routed : uint8_t { kSent, kNowhere, kAwaitsRestore, kAwaitsQuota };
   Routed Route(const Letter& letter, const cluster::Queue& queue, bool confirm);
-  bool ReserveCopies(const RoutingResult& routed) const;
+  bool ReserveCopies(const Letter& letter, const cluster::Queue& source,
+                     const RoutingResult& routed) const;
   void PutBack(const Letter& letter, const QueuePointer& source);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed, bool confirm);

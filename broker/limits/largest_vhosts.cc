@@ -35,7 +35,7 @@ LargestVhosts FindLargestVhosts(const cluster::State& state, const VhostQuotas& 
   for (const auto& [name, content] : state.vhosts()) {
     const auto quota = quotas.Find(name);
     const QuotaReport use = quota == nullptr ? QuotaReport() : quota->KnownBytes();
-    memory.emplace_back(content.DefinitionBytes() + use.memory_bytes, name);
+    memory.emplace_back(content.DefinitionBytes() + use.memory_bytes + use.stored_in_memory, name);
     stored.emplace_back(use.stored_bytes, name);
   }
   return {.by_memory = NameLargest(std::move(memory)),

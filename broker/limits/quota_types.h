@@ -33,12 +33,24 @@ inline RateDemand MessageDemand(uint64_t messages, uint64_t bytes) { return {mes
 inline RateDemand ConnectionDemand() { return {0, 0, 1}; }
 inline RateDemand DeclarationDemand(uint64_t objects) { return {0, 0, 0, objects}; }
 
+// The room that messages need in queues.
+struct StoreDemand {
+  uint64_t bytes = 0;      // For max-stored-bytes.
+  uint64_t in_memory = 0;  // For max-memory-bytes.
+
+  StoreDemand& operator+=(const StoreDemand& more) {
+    bytes += more.bytes;
+    in_memory += more.in_memory;
+    return *this;
+  }
+};
+
 // The answer of a quota. False: the request may proceed.
 struct QuotaWait {
   Quota cause = Quota::kStoredBytes;
   // When to ask again. Infinite if only consumers or operators can end the wait.
   absl::Duration time = absl::ZeroDuration();
-  uint64_t bytes = 0;  // For kStoredBytes: the size that was asked for.
+  StoreDemand demand = {};  // The room that was asked for, if any.
 
   explicit operator bool() const { return time > absl::ZeroDuration(); }
   bool is_endless() const { return time == absl::InfiniteDuration(); }
@@ -51,7 +63,7 @@ struct RateTurn {
   Quota cause = Quota::kMessageRate;
 };
 
-// How far a request may exceed max-stored-bytes, in per cent.
+// How far a request may exceed the room for messages, in per cent.
 enum class Overdraft : uint8_t {
   kNone = 0,
   // A worker publishes its result before it acknowledges its input. Without a reserve it could

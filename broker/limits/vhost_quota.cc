@@ -12,7 +12,7 @@ namespace {
 constexpr absl::Duration kReserveRetry = absl::Milliseconds(50);
 constexpr absl::Duration kRateWindow = absl::Seconds(5);
 // The buffers for two messages of the usual maximum size are never far beyond a quota.
-constexpr uint64_t kToleratedMemoryBytes = uint64_t{32} << 20;
+constexpr uint64_t kToleratedBytes = uint64_t{32} << 20;
 
 }  // namespace
 
@@ -24,8 +24,8 @@ void VhostQuota::SetLimits(const cluster::VhostLimits& limits) {
   const auto before = limits_;
   limits_ = {limits.max_message_rate,     limits.max_byte_rate,    limits.max_connection_rate,
              limits.max_declaration_rate, limits.max_stored_bytes, limits.max_memory_bytes};
-  limits_publishers_ =
-      LimitOf(Quota::kMessageRate) || LimitOf(Quota::kByteRate) || LimitOf(Quota::kStoredBytes);
+  limits_publishers_ = LimitOf(Quota::kMessageRate) || LimitOf(Quota::kByteRate) ||
+                       LimitOf(Quota::kStoredBytes) || LimitOf(Quota::kMemoryBytes);
   if (before == limits_) return;
   // All waiting requests take new turns, so the debts of their old ones must go.
   ++rates_version_;
@@ -52,10 +52,21 @@ std::string VhostQuota::WhyStopped(Quota cause) const {
                       vhost_, "'");
 }
 
-uint64_t VhostQuota::Total(uint64_t own, uint64_t QuotaReport::*others) const {
-  uint64_t total = own;
-  for (const auto& [node, report] : others_) total += report.*others;
-  return total;
+QuotaReport VhostQuota::Own() const {
+  const uint64_t in_memory = Of(Gauge::kStoredInMemory);
+  return {.stored_bytes = Of(Gauge::kStored) + in_memory,
+          .memory_bytes = Of(Gauge::kMemory) + Of(Gauge::kSocketBuffers),
+          .stored_in_memory = in_memory};
+}
+
+QuotaReport VhostQuota::Sum() const {
+  QuotaReport sum = Own();
+  for (const auto& [node, report] : others_) {
+    sum.stored_bytes += report.stored_bytes;
+    sum.memory_bytes += report.memory_bytes;
+    sum.stored_in_memory += report.stored_in_memory;
+  }
+  return sum;
 }
 
 // ---- Rates --------------------------------------------------------------------------------------
@@ -96,31 +107,71 @@ QuotaWait VhostQuota::Await(const RateDemand& demand, RateTurn* turn) {
 
 // ---- Stored bytes -------------------------------------------------------------------------------
 
-uint64_t VhostQuota::Room(Overdraft overdraft) const {
-  const std::optional<uint64_t> limit = LimitOf(Quota::kStoredBytes);
-  if (!limit) return UINT64_MAX;
-  const uint64_t most = *limit + *limit / 100 * static_cast<uint64_t>(overdraft);
-  return most - std::min(most, Total(Of(Gauge::kStored), &QuotaReport::stored_bytes));
+uint64_t VhostQuota::Space::Room(Overdraft overdraft) const {
+  const uint64_t most = limit + limit / 100 * static_cast<uint64_t>(overdraft);
+  return most - std::min(most, used);
 }
 
-bool VhostQuota::HasRoomFor(uint64_t bytes, Overdraft overdraft) const {
+// Messages get at most half of max-memory-bytes: their consumers must be able to connect, and a log
+// in memory frees consumed messages only later. Clients leave them a little, because the messages
+// that wait count as memory of clients.
+std::array<VhostQuota::Space, 2> VhostQuota::SpacesFor(StoreDemand demand) const {
+  const QuotaReport sum = Sum();
+  const uint64_t unmeasured_in_memory = Of(Gauge::kUnmeasuredInMemory);
+  std::array<Space, 2> spaces = {};
+  if (const std::optional<uint64_t> limit = LimitOf(Quota::kStoredBytes)) {
+    spaces[0] = {.wanted = demand.bytes,
+                 .limit = *limit,
+                 .used = sum.stored_bytes,
+                 .unmeasured = Of(Gauge::kUnmeasured) + unmeasured_in_memory};
+  }
+  if (const std::optional<uint64_t> limit = LimitOf(Quota::kMemoryBytes)) {
+    const uint64_t left = *limit - std::min(*limit, sum.memory_bytes);
+    spaces[1] = {.quota = Quota::kMemoryBytes,
+                 .wanted = demand.in_memory,
+                 .limit = std::clamp(left, *limit / 32, *limit / 2),
+                 .used = sum.stored_in_memory,
+                 .unmeasured = unmeasured_in_memory};
+  }
+  return spaces;
+}
+
+std::optional<Quota> VhostQuota::FindFull(StoreDemand demand, Overdraft overdraft) const {
   const absl::MutexLock lock(&mutex_);
-  return bytes <= Room(overdraft);
+  for (const Space& space : SpacesFor(demand)) {
+    if (space.wanted > space.Room(overdraft)) return space.quota;
+  }
+  return std::nullopt;
 }
 
 // Until its bytes are measured, a node uses only its share of the room. The last sixteenth of the
 // quota is not divided further, because publishers would crawl towards the limit.
-QuotaWait VhostQuota::Reserve(uint64_t bytes, Overdraft overdraft, QuotaCharge* reserved) {
+QuotaWait VhostQuota::Reserve(StoreDemand demand, Overdraft overdraft, QuotaCharge* reserved) {
   const absl::MutexLock lock(&mutex_);
-  const std::optional<uint64_t> limit = LimitOf(Quota::kStoredBytes);
-  if (!limit) return {};
-  const uint64_t room = Room(overdraft);
-  if (bytes > room) return {.time = absl::InfiniteDuration(), .bytes = bytes};
-  const uint64_t share = std::max(room, *limit / 16) / context_.nodes;
-  if (context_.is_starting || Of(Gauge::kUnmeasured) > std::min(share, room - bytes))
-    return {.time = kReserveRetry, .bytes = bytes};
-  *reserved = QuotaCharge(shared_from_this(), Gauge::kUnmeasured, bytes);
-  return {};
+  // Dead letters that wait can be overtaken, and many expire at a start.
+  const bool awaits_reports = context_.is_starting && overdraft != Overdraft::kDeadLetters;
+  QuotaWait wait;
+  bool is_limited = false;
+  for (const Space& space : SpacesFor(demand)) {
+    if (space.wanted == 0) continue;
+    is_limited = true;
+    const uint64_t room = space.Room(overdraft);
+    if (space.wanted > room)
+      return {.cause = space.quota, .time = absl::InfiniteDuration(), .demand = demand};
+    const uint64_t share = std::max(room, space.limit / 16) / context_.nodes;
+    if (awaits_reports || space.unmeasured > std::min(share, room - space.wanted))
+      wait = {.cause = space.quota, .time = kReserveRetry, .demand = demand};
+  }
+  if (is_limited && !wait) *reserved = ChargeUnmeasured(shared_from_this(), demand);
+  return wait;
+}
+
+bool VhostQuota::IsFarBeyondRoom(StoreDemand growth) const {
+  const absl::MutexLock lock(&mutex_);
+  return std::ranges::any_of(SpacesFor(growth), [](const Space& space) {
+    return space.wanted > space.Room(Overdraft::kDeadLetters) &&
+           space.used > space.limit + kToleratedBytes;
+  });
 }
 
 // ---- Memory -------------------------------------------------------------------------------------
@@ -131,11 +182,14 @@ bool VhostQuota::HasDefaultMemory() const {
 
 VhostQuota::Memory VhostQuota::GetMemory() const {
   if (!HasDefaultMemory()) {
-    return {.used = Total(OwnMemory(), &QuotaReport::memory_bytes),
-            .limit = LimitOf(Quota::kMemoryBytes)};
+    const QuotaReport sum = Sum();
+    return {.used = sum.memory_bytes + sum.stored_in_memory,
+            .limit = LimitOf(Quota::kMemoryBytes),
+            .messages = sum.stored_in_memory};
   }
   const uint64_t share = context_.default_memory_bytes;
-  return {.used = OwnMemory(), .limit = share == UINT64_MAX ? std::nullopt : std::optional(share)};
+  return {.used = Own().memory_bytes,
+          .limit = share == UINT64_MAX ? std::nullopt : std::optional(share)};
 }
 
 bool VhostQuota::AdmitsMemory(uint64_t bytes) {
@@ -158,7 +212,7 @@ bool VhostQuota::AdmitsMemory(uint64_t bytes) {
 bool VhostQuota::HasSpareMemory() const {
   const absl::MutexLock lock(&mutex_);
   const Memory memory = GetMemory();
-  return !memory.limit || memory.used < *memory.limit / 2;
+  return !memory.limit || memory.used < (*memory.limit + memory.messages) / 2;
 }
 
 // Clients may share their buffers, so the charges can be far above the real use. That must not harm
@@ -167,7 +221,7 @@ bool VhostQuota::IsFarBeyondMemory() const {
   const absl::MutexLock lock(&mutex_);
   if (HasDefaultMemory() && !context_.has_memory_alarm) return false;
   const Memory memory = GetMemory();
-  return memory.limit && memory.used > kToleratedMemoryBytes &&
+  return memory.limit && memory.used > kToleratedBytes &&
          memory.used - memory.used / 6 > *memory.limit;  // 120 %
 }
 
@@ -175,7 +229,7 @@ bool VhostQuota::IsFarBeyondMemory() const {
 
 std::optional<QuotaReport> VhostQuota::TakeReport(bool only_news) {
   const absl::MutexLock lock(&mutex_);
-  const QuotaReport now{.stored_bytes = Of(Gauge::kStored), .memory_bytes = OwnMemory()};
+  const QuotaReport now = Own();
   if (only_news && now == reported_) return std::nullopt;
   QuotaReport report = now;
   report.taken = std::exchange(reported_, now).taken;
@@ -208,8 +262,7 @@ void VhostQuota::Tick(const std::vector<raft::NodeId>& reachable) {
 
 QuotaReport VhostQuota::KnownBytes() const {
   const absl::MutexLock lock(&mutex_);
-  return {.stored_bytes = Total(Of(Gauge::kStored), &QuotaReport::stored_bytes),
-          .memory_bytes = Total(OwnMemory(), &QuotaReport::memory_bytes)};
+  return Sum();
 }
 
 std::vector<QuotaUse> VhostQuota::Describe() const {
@@ -226,10 +279,15 @@ std::vector<QuotaUse> VhostQuota::Describe() const {
     const bool is_counted = per_second_ && (quota > Quota::kByteRate || limits_publishers());
     add(is_counted ? std::optional((*per_second_)[i]) : std::nullopt, LimitOf(quota));
   }
-  add(Total(Of(Gauge::kStored), &QuotaReport::stored_bytes), LimitOf(Quota::kStoredBytes));
+  const QuotaReport sum = Sum();
+  add(sum.stored_bytes, LimitOf(Quota::kStoredBytes));
   const Memory memory = GetMemory();
-  add(Total(OwnMemory(), &QuotaReport::memory_bytes), memory.limit);
-  if (!HasDefaultMemory()) return all;
+  add(sum.memory_bytes + memory.messages, memory.limit);
+  if (!HasDefaultMemory()) {
+    if (memory.messages > 0 && memory.limit)  // Publishers stop when messages have their half.
+      all.back().fill = FillOf(std::max(memory.used, 2 * memory.messages), memory.limit);
+    return all;
+  }
   uint64_t fullest = memory.used;
   for (const auto& [node, report] : others_) fullest = std::max(fullest, report.memory_bytes);
   all.back().is_default = true;

@@ -1,6 +1,7 @@
 // VhostQuota: the quotas of one vhost, and its use of them, as this node knows it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -40,8 +41,9 @@ struct QuotaContext {
 // The use of a vhost on one node.
 struct QuotaReport {
   uint64_t stored_bytes = 0;
-  uint64_t memory_bytes = 0;
-  RateDemand taken = {};  // Since the previous report.
+  uint64_t memory_bytes = 0;      // Of clients.
+  uint64_t stored_in_memory = 0;  // A part of stored_bytes.
+  RateDemand taken = {};          // Since the previous report.
   friend bool operator==(const QuotaReport&, const QuotaReport&) = default;
 };
 
@@ -52,8 +54,10 @@ struct QuotaReport {
 class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
  public:
   enum class Gauge : uint8_t {
-    kStored,
+    kStored,      // On disk.
     kUnmeasured,  // Accepted for storing, and possibly not a part of kStored yet.
+    kStoredInMemory,
+    kUnmeasuredInMemory,
     kMemory,
     kSocketBuffers,  // Also memory. Consumers may share them, so the real use can be far lower.
   };
@@ -75,15 +79,20 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
 
   // ---- Stored bytes
 
-  bool HasRoomFor(uint64_t bytes, Overdraft overdraft) const;
-  // If the result is false, the bytes may be stored. Keep `reserved` until kStored includes them.
-  QuotaWait Reserve(uint64_t bytes, Overdraft overdraft, QuotaCharge* reserved);
+  bool HasRoomFor(StoreDemand demand, Overdraft overdraft) const {
+    return !FindFull(demand, overdraft);
+  }
+  std::optional<Quota> FindFull(StoreDemand demand, Overdraft overdraft) const;
+  // If the result is false, the bytes may be stored. Keep `reserved` until they are measured.
+  QuotaWait Reserve(StoreDemand demand, Overdraft overdraft, QuotaCharge* reserved);
+  // Returns whether even a dead letter that only moves must not grow by `growth`.
+  bool IsFarBeyondRoom(StoreDemand growth) const;
 
   // ---- Memory
 
   // Returns whether a new connection, channel or consumer may use these bytes. Charges nothing.
   bool AdmitsMemory(uint64_t bytes);
-  bool HasSpareMemory() const;  // Optional buffers must leave half of the quota to new clients.
+  bool HasSpareMemory() const;  // Optional buffers must leave room for new clients.
   // Returns whether even existing clients must not get further buffers.
   bool IsFarBeyondMemory() const;
 
@@ -102,14 +111,22 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   struct Memory {
     uint64_t used = 0;
     std::optional<uint64_t> limit;
+    uint64_t messages = 0;  // A part of `used`. They do not count for the default.
+  };
+  struct Space {  // One of the two limits for messages.
+    Quota quota = Quota::kStoredBytes;
+    uint64_t wanted = 0;  // 0: the limit does not apply.
+    uint64_t limit = 0;
+    uint64_t used = 0;
+    uint64_t unmeasured = 0;
+    uint64_t Room(Overdraft overdraft) const;
   };
 
   std::atomic<uint64_t>& Of(Gauge gauge) const { return gauges_[static_cast<size_t>(gauge)]; }
-  uint64_t OwnMemory() const { return Of(Gauge::kMemory) + Of(Gauge::kSocketBuffers); }
   std::optional<uint64_t> LimitOf(Quota quota) const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
-  uint64_t Total(uint64_t own, uint64_t QuotaReport::*others) const
-      ABSL_SHARED_LOCKS_REQUIRED(mutex_);
-  uint64_t Room(Overdraft overdraft) const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
+  QuotaReport Own() const;
+  QuotaReport Sum() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);  // Of all nodes.
+  std::array<Space, 2> SpacesFor(StoreDemand demand) const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   bool HasDefaultMemory() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   Memory GetMemory() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   QuotaWait DelayAt(const RateDemand& demand, base::MonotonicTime now)
@@ -117,7 +134,7 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
 
   const std::string vhost_;
   const QuotaContext& context_;
-  mutable std::array<std::atomic<uint64_t>, 4> gauges_ = {};  // Of this node.
+  mutable std::array<std::atomic<uint64_t>, 6> gauges_ = {};  // Of this node.
   std::atomic<bool> limits_publishers_ = false;
 
   mutable absl::Mutex mutex_;
@@ -159,6 +176,7 @@ class QuotaCharge {
     bytes_ = bytes;
   }
   uint64_t bytes() const { return bytes_; }
+  VhostQuota::Gauge gauge() const { return gauge_; }
   VhostQuota* quota() const { return quota_.get(); }
   bool IsFarBeyondMemory() const { return quota_ != nullptr && quota_->IsFarBeyondMemory(); }
 
@@ -170,6 +188,17 @@ class QuotaCharge {
 
 inline QuotaCharge ChargeMemory(std::shared_ptr<VhostQuota> quota, uint64_t bytes = 0) {
   return {std::move(quota), VhostQuota::Gauge::kMemory, bytes};
+}
+
+inline StoreDemand DemandIn(const cluster::Queue& queue, uint64_t bytes) {
+  return {.bytes = bytes, .in_memory = queue.is_on_disk() ? 0 : bytes};
+}
+
+// For bytes that were accepted for storing.
+inline QuotaCharge ChargeUnmeasured(std::shared_ptr<VhostQuota> quota, StoreDemand demand) {
+  using Gauge = VhostQuota::Gauge;
+  return {std::move(quota), demand.in_memory > 0 ? Gauge::kUnmeasuredInMemory : Gauge::kUnmeasured,
+          std::max(demand.bytes, demand.in_memory)};
 }
 
 }  // namespace warren::broker

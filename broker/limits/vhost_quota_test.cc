@@ -92,15 +92,15 @@ TEST_F(VhostQuotaTest, NodesTogetherReserveNoMoreThanTheRoom) {
   Exchange();
   std::vector<QuotaCharge> reserved;
   for (size_t node = 0; node < 3; ++node) {
-    for (QuotaCharge each; !On(node)->Reserve(100, Overdraft::kNone, &each);)
+    for (QuotaCharge each; !On(node)->Reserve({100}, Overdraft::kNone, &each);)
       reserved.push_back(std::exchange(each, {}));
   }
   EXPECT_EQ(reserved.size(), 63u);  // One more for each node.
   QuotaCharge more;
-  EXPECT_FALSE(On(0)->Reserve(6000, Overdraft::kNone, &more).is_endless());
-  EXPECT_TRUE(On(0)->Reserve(6001, Overdraft::kNone, &more).is_endless());
+  EXPECT_FALSE(On(0)->Reserve({6000}, Overdraft::kNone, &more).is_endless());
+  EXPECT_TRUE(On(0)->Reserve({6001}, Overdraft::kNone, &more).is_endless());
   reserved.clear();
-  EXPECT_FALSE(On(0)->Reserve(7000, Overdraft::kConsumer, &more));
+  EXPECT_FALSE(On(0)->Reserve({7000}, Overdraft::kConsumer, &more));
 }
 
 TEST_F(VhostQuotaTest, MemoryQuotaIsOfTheClusterAndItsDefaultOfEachNode) {
@@ -127,13 +127,42 @@ TEST_F(VhostQuotaTest, SocketBuffersRefuseNoClientWithTheDefault) {
   EXPECT_TRUE(On(0)->AdmitsMemory(1));
 }
 
+TEST_F(VhostQuotaTest, MessagesInMemoryGetHalfOfTheMemoryQuotaButNothingOfItsDefault) {
+  Limit(&cluster::VhostLimits::max_memory_bytes, 1000);
+  const QuotaCharge messages(On(1), VhostQuota::Gauge::kStoredInMemory, 400);
+  Exchange();
+  QuotaCharge reserved;
+  EXPECT_EQ(On(0)->FindFull({101, 101}, Overdraft::kNone), Quota::kMemoryBytes);
+  EXPECT_FALSE(On(0)->Reserve({5000}, Overdraft::kNone, &reserved));
+  EXPECT_FALSE(On(0)->Reserve({100, 100}, Overdraft::kNone, &reserved));
+  EXPECT_TRUE(On(0)->Reserve({100, 100}, Overdraft::kNone, &reserved));
+  EXPECT_TRUE(On(0)->AdmitsMemory(600));
+  EXPECT_FALSE(On(0)->AdmitsMemory(601));
+  EXPECT_DOUBLE_EQ(On(0)->Describe().back().fill, 0.8);
+  const QuotaCharge clients = ChargeMemory(On(0), 550);
+  EXPECT_FALSE(On(0)->HasRoomFor({51, 51}, Overdraft::kNone));
+  Limit(&cluster::VhostLimits::max_memory_bytes, std::nullopt);
+  nodes_[1].context().default_memory_bytes = 100;
+  EXPECT_TRUE(On(1)->AdmitsMemory(100));
+  EXPECT_FALSE(On(1)->limits_publishers());
+}
+
+TEST_F(VhostQuotaTest, DeadLettersGrowOnlySoFar) {
+  Limit(&cluster::VhostLimits::max_stored_bytes, 1000);
+  QuotaCharge stored(On(0), VhostQuota::Gauge::kStored, 1 << 20);
+  EXPECT_FALSE(On(0)->IsFarBeyondRoom({300}));
+  stored.Set(33 << 20);
+  EXPECT_TRUE(On(0)->IsFarBeyondRoom({300}));
+  EXPECT_FALSE(On(0)->IsFarBeyondRoom({}));
+}
+
 TEST_F(VhostQuotaTest, TruncatedNoteHasNoEffect) {
   Limit(&cluster::VhostLimits::max_stored_bytes, 1000);
   const QuotaCharge stored(On(1), VhostQuota::Gauge::kStored, 1000);
   std::string note = VhostQuotas::TakeNote(nodes_[1].All(), /*only_news=*/false);
   note.pop_back();
   EXPECT_TRUE(nodes_[0].OnNote(raft::NodeId(2), note));
-  EXPECT_TRUE(On(0)->HasRoomFor(1000, Overdraft::kNone));
+  EXPECT_TRUE(On(0)->HasRoomFor({1000}, Overdraft::kNone));
   EXPECT_EQ(nodes_[0].LastNoteOf(raft::NodeId(2)), std::nullopt);
 }
 

@@ -66,6 +66,7 @@ std::string VhostQuotas::TakeNote(const std::vector<std::shared_ptr<VhostQuota>>
     base::PutLengthPrefixed(&note, quota->vhost());
     base::PutVarint64(&note, report->stored_bytes);
     base::PutVarint64(&note, report->memory_bytes);
+    base::PutVarint64(&note, report->stored_in_memory);
     for (const uint64_t amount : report->taken) base::PutVarint64(&note, amount);
   }
   return only_news && note.size() == head_bytes ? "" : note;
@@ -78,7 +79,7 @@ bool VhostQuotas::OnNote(raft::NodeId from, std::string_view note) {
   const auto next = [&] { return std::min(reader.Varint64().value_or(0), kReportedNumberMax); };
   while (!reader.AtEnd()) {
     const std::shared_ptr<VhostQuota> quota = Find(reader.LengthPrefixed().value_or(""));
-    QuotaReport report{.stored_bytes = next(), .memory_bytes = next()};
+    QuotaReport report{.stored_bytes = next(), .memory_bytes = next(), .stored_in_memory = next()};
     for (uint64_t& amount : report.taken) amount = next();
     if (!reader.ok()) return true;
     if (quota != nullptr) quota->OnReport(from, report);

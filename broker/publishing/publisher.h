@@ -204,7 +204,7 @@ class Publisher final : public QueuePublisher {
   bool IsLineFull() const;
   bool MayContinue() const;            // Returns whether the state may be kReady.
   bool Passes(const QuotaWait& wait);  // If not, RetryQuota() follows.
-  QuotaWait Reserve(uint64_t bytes, QuotaCharge* reserved) const;
+  QuotaWait Reserve(StoreDemand demand, QuotaCharge* reserved) const;
   bool SendWaiting(Waiting* waiting);
   bool ReserveForCommit();
   void KeepUntilMeasured(const OutgoingMessage& committed) const;

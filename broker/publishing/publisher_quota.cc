@@ -1,5 +1,6 @@
 // Publisher: makes messages wait for the quotas of their vhost, or refuses them.
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -12,14 +13,16 @@ namespace {
 // Of the messages that wait in one channel while it executes further requests.
 constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 
-uint64_t StoredSizeOf(const OutgoingMessage& message) {
-  return message.content.size() + raft::kEntryOverheadBytes;
+StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
+  return DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
 }
 
-uint64_t StoredSizeOf(const std::vector<OutgoingMessage>& messages) {
-  uint64_t bytes = 0;
-  for (const OutgoingMessage& each : messages) bytes += StoredSizeOf(each) * each.to.size();
-  return bytes;
+StoreDemand DemandOf(const std::vector<OutgoingMessage>& messages) {
+  StoreDemand demand;
+  for (const OutgoingMessage& each : messages) {
+    for (const QueuePointer& queue : each.to) demand += DemandOf(each, *queue);
+  }
+  return demand;
 }
 
 }  // namespace
@@ -84,11 +87,11 @@ void Publisher::RetryQuota() {
   if (!awaits_standby_) Resume();
 }
 
-QuotaWait Publisher::Reserve(uint64_t bytes, QuotaCharge* reserved) const {
+QuotaWait Publisher::Reserve(StoreDemand demand, QuotaCharge* reserved) const {
   if (!IsLimited() || reserved->bytes() > 0) return {};
-  const QuotaWait wait = sender_.quota->Reserve(bytes, Overdraft::kNone, reserved);
+  const QuotaWait wait = sender_.quota->Reserve(demand, Overdraft::kNone, reserved);
   if (!wait.is_endless() || !listener_->ClientConsumes()) return wait;
-  return sender_.quota->Reserve(bytes, Overdraft::kConsumer, reserved);
+  return sender_.quota->Reserve(demand, Overdraft::kConsumer, reserved);
 }
 
 // Each copy needs room of its own. Once a queue has the message, the others wait for room.
@@ -97,7 +100,8 @@ bool Publisher::SendWaiting(Waiting* waiting) {
     return Passes(sender_.quota->Await(MessageDemand(1, waiting->unpaid_bytes), &waiting->turn));
   const OutgoingMessage& outgoing = waiting->outgoing;
   for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
-    const QuotaWait wait = Reserve(StoredSizeOf(outgoing), &waiting->reserved);
+    const QueuePointer& queue = outgoing.to[waiting->sent];
+    const QuotaWait wait = Reserve(DemandOf(outgoing, *queue), &waiting->reserved);
     const uint64_t number = waiting->ticket.value();
     if (wait.is_endless() && waiting->sent == 0 && number != 0 && !waits_at_quota_) {
       listener_->OnRefusedByQuota(wait);
@@ -106,7 +110,6 @@ bool Publisher::SendWaiting(Waiting* waiting) {
       return true;
     }
     if (!Passes(wait)) return false;
-    const QueuePointer& queue = outgoing.to[waiting->sent];
     queue::NewMessage message = outgoing.message;
     base::BytesChain content = outgoing.content;
     if (!SendTo(queue, waiting->ticket, message, content)) return false;
@@ -121,20 +124,21 @@ bool Publisher::SendWaiting(Waiting* waiting) {
 Refusal Publisher::CheckRoom(const std::vector<OutgoingMessage>& messages) const {
   if (!IsLimited()) return std::nullopt;
   const Overdraft overdraft = listener_->ClientConsumes() ? Overdraft::kConsumer : Overdraft::kNone;
-  if (sender_.quota->HasRoomFor(StoredSizeOf(messages), overdraft)) return std::nullopt;
-  return RefuseForQuota(Quota::kStoredBytes);
+  const std::optional<Quota> full = sender_.quota->FindFull(DemandOf(messages), overdraft);
+  if (!full) return std::nullopt;
+  return RefuseForQuota(*full);
 }
 
 bool Publisher::ReserveForCommit() {
-  const uint64_t bytes = IsLimited() ? StoredSizeOf(commit_->messages) : 0;
-  return bytes == 0 || Passes(Reserve(bytes, &commit_->reserved));
+  const StoreDemand demand = IsLimited() ? DemandOf(commit_->messages) : StoreDemand();
+  return demand.bytes == 0 || Passes(Reserve(demand, &commit_->reserved));
 }
 
 void Publisher::KeepUntilMeasured(const OutgoingMessage& committed) const {
   if (commit_->reserved.bytes() == 0) return;
   for (const QueuePointer& queue : committed.to) {
     sender_.platform->keep_until_measured(
-        queue->group, {sender_.quota, VhostQuota::Gauge::kUnmeasured, StoredSizeOf(committed)});
+        queue->group, ChargeUnmeasured(sender_.quota, DemandOf(committed, *queue)));
   }
 }
 

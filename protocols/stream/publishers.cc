@@ -162,7 +162,7 @@ Execution Publishers::AppendWithinQuota(const Frame& frame, Publisher& publisher
   const uint64_t bytes = frame.fields.size();
   QuotaCharge reserved;
   QuotaWait wait = quota.Await(MessageDemand(messages, bytes), &turn_);
-  if (!wait) wait = quota.Reserve(bytes, Overdraft::kNone, &reserved);
+  if (!wait) wait = quota.Reserve({.bytes = bytes}, Overdraft::kNone, &reserved);
   const cluster::Queue& stream = *publisher.handle->queue();
   if (!wait) {
     const Execution result = Append(frame, publisher);

@@ -153,6 +153,22 @@ class QuotasTest(QuotaCase):
         self.assertRaisesRegex(Mismatch, "max-connection-rate", self.client)
         self.assertEqual(self.node.api("DELETE", f"/queues/{self.vhost}/q")[0], 204)
 
+    def test_queues_in_memory_get_half_of_the_memory_quota_also_by_dead_letters(self):
+        self.declare("source", queue_type="quorum", dead_letter_exchange="", dead_letter_routing_key="volatile")
+        client = self.client()
+        client.ask("queue.declare", {"queue": "volatile", "durable": False})
+        self.limit("max-memory-bytes", 2 * QUOTA)
+        confirmed, publisher = self.fill("volatile")
+        self.assertEqual(confirmed, 9)
+        self.assertIn("max-memory-bytes", publisher.next(channel=0).fields["reason"])
+        self.client().publish_confirmed("source", [BODY * 3])
+        frame = client.ask("basic.get", {"queue": "source"})
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: self.node.api("GET", f"/queues/{self.vhost}/source")[1].get("messages_dlx"),
+                   "the dead letter waits")
+        client.ask("queue.purge", {"queue": "volatile"})
+        await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
+
     def test_memory_refuses_new_clients_but_no_deletion(self):
         client, consumer = self.client(), self.client()
         consumer.ask("basic.consume", {"queue": "q"})

@@ -80,7 +80,6 @@ class _Run:
 
     def measure(self):
         for node in self.nodes:
-            # Queues that are not durable keep their stored bytes in memory.
             self.note("process", node.peak_memory() - self.idle_memory[node], sum(QUOTAS[name] for name in _SIZES))
             self.note("all files", _stored_files(node), QUOTAS[_STORED])
             for row in json.loads(self.admin.request(node, "GET", "/vhost-quotas") or "[]"):
