@@ -44,17 +44,21 @@ std::string BackendOfFirstTokens(const oauth::Settings& settings) {
 
 }  // namespace
 
+// The order of a chain says nothing about its applications: tokens often come first, for the UI.
 std::string BackendOfPlainNames(const Settings& settings, const oauth::Settings& oauth) {
+  const auto is_internal = [](Kind kind) {
+    return kind == Kind::kInternal || kind == Kind::kInternalLoopback;
+  };
   for (const auto* const chain : {&settings.chain, &settings.http_chain}) {
-    for (const auto& [number, entry] : *chain) {
-      const Entry& authn = entry.Authn() == Kind::kCache ? settings.cached : entry;
-      const Entry& authz = entry.Authz() == Kind::kCache ? settings.cached : entry;
-      const auto is_internal = [](Kind kind) {
-        return kind == Kind::kInternal || kind == Kind::kInternalLoopback;
-      };
-      if (is_internal(authn.Authn()) || is_internal(authz.Authz())) continue;
-      if (authn.Authn() == Kind::kOauth) return BackendOfFirstTokens(oauth);
-      return std::string(NameOf(authn.Authn()));
+    for (const Kind kind : {Kind::kLdap, Kind::kHttp, Kind::kOauth}) {
+      const bool has_users = std::ranges::any_of(*chain, [&](const auto& numbered) {
+        const Entry& entry = numbered.second;
+        const Entry& authn = entry.Authn() == Kind::kCache ? settings.cached : entry;
+        const Entry& authz = entry.Authz() == Kind::kCache ? settings.cached : entry;
+        return authn.Authn() == kind && !is_internal(authz.Authz());
+      });
+      if (!has_users) continue;
+      return kind == Kind::kOauth ? BackendOfFirstTokens(oauth) : std::string(NameOf(kind));
     }
   }
   return "";

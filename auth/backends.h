@@ -47,7 +47,7 @@ struct Step {
   absl::Duration duration = {};
 };
 
-// Returns ClientConfig::backend_of_plain_names: that of the first external users in the chains.
+// Returns ClientConfig::backend_of_plain_names: LDAP if it has users, else HTTP, else OAuth 2.
 std::string BackendOfPlainNames(const Settings& settings, const oauth::Settings& oauth);
 
 // Creates each backend that the settings name once, and combines them to chains.

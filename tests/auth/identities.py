@@ -128,12 +128,12 @@ class DirectoryTest(ldap_backend.LdapCase):
         self.assertTrue(may_claim(self.client("Ann"), "Ann"))
         self.assertEqual([name for name in self.SPELLINGS if self.enters(name)], [])
 
-    def test_only_the_first_external_backend_has_plain_names(self):
+    def test_ldap_keeps_the_plain_names_behind_another_external_backend(self):
         key = tokens.Key(self.enterContext(tempfile.TemporaryDirectory()), "ES256", "key")
         self.start({"auth_backends.1": "internal", "auth_backends.2": "oauth2", "auth_backends.3": "ldap"} | key.settings())
         logins = key.token(*SCOPES), PASSWORD
         self.assertEqual([[may_claim(self.client("ann", secret), name) for name in ("ann", "oauth2:ann", "ldap:ann")]
-                          for secret in logins], [[True, True, False], [False, False, True]])
+                          for secret in logins], [[False, True, False], [True, False, True]])
         self.assertTrue(self.declares("q"))
         stamp = {"x-warren-producer-id": Value("S", "p"), "x-warren-producer-sequence": Value("l", 1)}
         for secret in logins * 2:
