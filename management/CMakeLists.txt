@@ -87,6 +87,7 @@ warren_test(
     list_test.cc
     live_updates_test.cc
     login_test.cc
+    policy_turns_test.cc
     request_pools_test.cc
     routes/accounts_test.cc
     routes/binding_hash_test.cc

@@ -144,7 +144,8 @@ Api::Api(Platform platform)
     : log_(platform.log),
       cors_(std::move(platform.cors)),
       logins_(&platform.reporter->context().broker, platform.log, platform.weakest_scheme),
-      context_{platform.reporter->context(), logins_} {}
+      policy_turns_(&platform.reporter->context().clock),
+      context_{platform.reporter->context(), logins_, policy_turns_} {}
 
 void Api::Receive(const net::HttpRequest& http, base::Callback<void(Reception)> done) const {
   Reception reception{.share = {"address " + http.peer_address}};

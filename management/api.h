@@ -13,6 +13,7 @@
 #include "management/context.h"
 #include "management/http/browsers.h"
 #include "management/login.h"
+#include "management/policy_turns.h"
 #include "management/request.h"
 #include "management/route.h"
 #include "net/http/http_handler.h"
@@ -67,6 +68,7 @@ class Api {
   const base::Logger log_;
   const CorsSettings cors_;
   const LoginCheck logins_;
+  PolicyTurns policy_turns_;
   const Context context_;
   const RouteTable routes_;
 };

@@ -16,10 +16,12 @@ using operations::Absence;
 using reports::Question;
 
 class LoginCheck;
+class PolicyTurns;
 
 // A handler must not keep the context after it has returned.
 struct Context : operations::Context {
   const LoginCheck& logins;
+  PolicyTurns& policy_turns;
   broker::Auditor* auditor = nullptr;                 // That of the request.
   const operations::MissingNodes* missing = nullptr;  // In the reports for the request so far.
 

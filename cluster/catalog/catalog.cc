@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
+#include "cluster/catalog/pattern.h"
 #include "cluster/catalog/removing.h"
 
 namespace warren::cluster {
@@ -46,6 +49,67 @@ void DescribeCluster(const State& state, std::vector<Change>* changes) {
   for (const auto& [node, member] : state.members()) changes->emplace_back(MemberPut{member});
 }
 
+// The only batch of a client creates a super stream, and begins with its exchange.
+const DeclareExchange* DeclaredExchange(const Command& command) {
+  const auto* const batch = std::get_if<Batch>(&command);
+  return batch != nullptr && !batch->steps.empty()
+             ? std::get_if<DeclareExchange>(&batch->steps.front())
+             : std::get_if<DeclareExchange>(&command);
+}
+
+// Returns whether the budget suffices for a comparison with each pattern.
+bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view name,
+                PatternBudget* budget) {
+  constexpr uint64_t kStepsOfCall = 2;  // PCRE2 often answers without a step.
+  return std::ranges::all_of(patterns, [&](const Pattern* pattern) {
+    return budget->Spend(kStepsOfCall) &&
+           pattern->Compare(name, budget) != Pattern::Result::kAborted;
+  });
+}
+
+// A change of a policy compares all names with all patterns, and stops the catalog's shard on each
+// node meanwhile. A deletion cannot be refused, so new names are limited too. The n-th one gets
+// 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
+bool FitsPatternSteps(const VhostContent& vhost, const Command& command, uint64_t steps) {
+  const auto* const put = std::get_if<PutPolicy>(&command);
+  const auto* const queue = std::get_if<DeclareQueue>(&command);
+  const auto* const exchange = DeclaredExchange(command);
+  const std::string* added = nullptr;
+  if (queue != nullptr && !vhost.queues.contains(queue->name)) added = &queue->name;
+  if (exchange != nullptr && !vhost.exchanges.contains(exchange->name)) added = &exchange->name;
+  if (put == nullptr && added == nullptr) return true;
+  std::vector<const Pattern*> patterns;
+  for (const auto& [name, each] : vhost.Policies(PolicyKind::kUser)) {
+    const bool is_replaced = put != nullptr && name == put->policy.name;
+    if (is_replaced && each.policy->pattern == put->policy.pattern) return true;
+    if (!is_replaced && each.pattern != nullptr) patterns.push_back(each.pattern.get());
+  }
+  if (added != nullptr) {
+    PatternBudget budget(steps / (vhost.queues.size() + vhost.exchanges.size() + 1));
+    return CanCompare(patterns, *added, &budget);
+  }
+  const auto compiled = Pattern::Compile(put->policy.pattern);
+  if (!compiled.ok()) return true;  // The command is refused for that.
+  patterns.push_back(compiled->get());
+  PatternBudget budget(steps);
+  const auto fits = [&](const auto& each) { return CanCompare(patterns, each.first, &budget); };
+  return std::all_of(vhost.queues.begin(), vhost.queues.end(), fits) &&
+         std::all_of(vhost.exchanges.begin(), vhost.exchanges.end(), fits);
+}
+
+// The default quota has no such limit, because ordinary vhosts can be large.
+Refusal CheckPatternSteps(const VhostContent& vhost, const Command& command) {
+  constexpr uint64_t kQuotaPerStep = 32;
+  constexpr uint64_t kStepsMin = 2'000'000;
+  const std::optional<uint64_t> quota = Enforced(vhost.vhost->limits.max_definition_bytes);
+  if (!quota || FitsPatternSteps(vhost, command, std::max(*quota / kQuotaPerStep, kStepsMin)))
+    return std::nullopt;
+  return PreconditionFailed(absl::StrCat(
+      "comparing the policies with the names takes too long for max-definition-bytes (", *quota,
+      "). Use fewer policies, or patterns that begin with ^ and a fixed text, in vhost '",
+      vhost.vhost->name, "'"));
+}
+
 // Queues copy parts of their policy before the quota is checked, and lists repeat it for each.
 Refusal CheckSizeOfPolicy(const Command& command) {
   constexpr size_t kDefinitionBytesMax = 8 << 10;
@@ -61,12 +125,7 @@ Refusal CheckSizeOfPolicy(const Command& command) {
 const std::string* ChargedVhost(const Command& command) {
   if (const auto* const queue = std::get_if<DeclareQueue>(&command))
     return queue->if_exists == IfExists::kCompare ? &queue->vhost : nullptr;
-  // The only batch of a client creates a super stream, and begins with its exchange.
-  const auto* const batch = std::get_if<Batch>(&command);
-  const auto* const exchange = batch != nullptr && !batch->steps.empty()
-                                   ? std::get_if<DeclareExchange>(&batch->steps.front())
-                                   : std::get_if<DeclareExchange>(&command);
-  if (exchange != nullptr)
+  if (const auto* const exchange = DeclaredExchange(command))
     return exchange->if_exists == IfExists::kCompare ? &exchange->vhost : nullptr;
   if (const auto* const add = std::get_if<AddBinding>(&command)) return &add->binding.vhost;
   if (const auto* const put = std::get_if<PutPolicy>(&command))
@@ -128,6 +187,7 @@ Outcome Catalog::ApplyWithinQuota(const Command& command, uint64_t default_bytes
   if (!quota) return Apply(command, changes);
   Outcome refused;
   refused.error = CheckSizeOfPolicy(command);
+  if (!refused.error) refused.error = CheckPatternSteps(*vhost, command);
   if (refused.error) return refused;
   const uint64_t before = vhost->DefinitionBytes();
   const size_t told = changes->size();

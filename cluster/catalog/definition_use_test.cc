@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -12,6 +13,7 @@
 #include "cluster/catalog/state_of.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/testing/random_command.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster::testing::definition_use_test {
 namespace {
@@ -63,6 +65,26 @@ TEST_F(DefinitionUseTest, AtTheQuotaOnlyGrowthIsRefused) {
   for (const Command& command : std::vector<Command>{
            QueueOf("q"), of_operator, Batch{{QueueOf("imported")}},
            DeletePolicy{.vhost = "/", .name = "p"}, DeleteQueue{"/", "q", GroupId()}}) {
+    EXPECT_EQ(Within(1, command), "");
+  }
+}
+
+TEST_F(DefinitionUseTest, AQuotaBoundsTheComparisonsOfNamesWithPatterns) {
+  ClusterSettings settings = catalog_.state().settings();
+  settings.protocol = replication::kProtocolTenants;
+  Do(SetClusterSettings{settings});
+  const auto name = [](int number) { return absl::StrCat("aaaaaaa!", number); };
+  const PutPolicy slow = PolicyOf("slow", "^(?!x)(a+)+$", {{"alternate-exchange", "y"}});
+  for (int i = 0; i < 12'000; ++i) Do(ExchangeOf(name(i)));
+  SetVhostLimits limit{.vhost = "/", .limits = {}};
+  limit.limits.max_definition_bytes = 64 << 20;
+  Do(limit);
+  EXPECT_THAT(Within(1, slow), HasSubstr("too long for max-definition-bytes"));
+  EXPECT_EQ(Within(1, PolicyOf("fast", "^b", {{"alternate-exchange", "y"}})), "");
+  Do(slow);  // As by an import.
+  EXPECT_THAT(Within(1, ExchangeOf(name(-1))), HasSubstr("too long for max-definition-bytes"));
+  for (const Command& command : std::vector<Command>{ExchangeOf(name(1)), ExchangeOf("b"), slow,
+                                                     DeletePolicy{.vhost = "/", .name = "slow"}}) {
     EXPECT_EQ(Within(1, command), "");
   }
 }

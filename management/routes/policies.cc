@@ -1,7 +1,10 @@
 // Routes for policies and operator policies.
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -11,6 +14,7 @@
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
 #include "management/list.h"
+#include "management/policy_turns.h"
 #include "management/route.h"
 #include "management/routes/preview_json.h"
 #include "management/routes/queue_rows.h"
@@ -112,14 +116,30 @@ cluster::Policy ReadPolicy(const Request& request, Body* body) {
 
 // `success`: the status of the response after a real change.
 HttpResponse ChangePolicies(const Context& context, const Request& request,
-                            cluster::Command command, int success) {
-  if (request.is_dry_run) {
-    const absl::StatusOr<api::Preview> preview = operations::PreviewCommand(context, command);
-    return preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
+                            const cluster::Command& command, int success) {
+  HttpResponse response = Empty(success);
+  std::vector<std::string> notes;
+  const auto change = [&] {
+    if (request.is_dry_run) {
+      const absl::StatusOr<api::Preview> preview = operations::PreviewCommand(context, command);
+      response = preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
+    } else if (const absl::Status status = context.Submit(command); !status.ok()) {
+      response = Refused(status);
+    }
+    const auto* const put = std::get_if<cluster::PutPolicy>(&command);
+    if (put != nullptr && response.status < 300)
+      notes = operations::NotesOnPolicy(context, put->policy);
+  };
+  const std::string& vhost = request.Argument("vhost");
+  if (request.IsAdministrator()) {
+    change();
+  } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change)) {
+    return Refused(absl::UnavailableError("the request was cancelled; nothing was changed"));
   }
-  const absl::Status status = context.Submit(std::move(command));
-  if (!status.ok()) return Refused(status);
-  return context.AwaitPolicies(request.Argument("vhost"), Empty(success));
+  if (response.status >= 300) return response;
+  if (!request.is_dry_run) response = context.AwaitPolicies(vhost, std::move(response));
+  if (!notes.empty()) response.headers.Add("x-warren-warning", absl::StrJoin(notes, " "));
+  return response;
 }
 
 template <PolicyKind kind>
@@ -130,11 +150,7 @@ HttpResponse PutPolicy(const Context& context, const Request& request) {
   if (const cluster::Refusal refusal = cluster::CheckMirroring(put.policy.definition))
     return Refused(broker::ToStatus(*refusal));
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
-  HttpResponse response = ChangePolicies(context, request, put, is_new ? 201 : 204);
-  if (response.status >= 300) return response;
-  const std::vector<std::string> notes = operations::NotesOnPolicy(context, put.policy);
-  if (!notes.empty()) response.headers.Add("x-warren-warning", absl::StrJoin(notes, " "));
-  return response;
+  return ChangePolicies(context, request, std::move(put), is_new ? 201 : 204);
 }
 
 template <PolicyKind kind>

@@ -1,0 +1,64 @@
+// PolicyTurns: spaces out the changes of a vhost's policies.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+
+#include "base/clock.h"
+#include "base/monotonic_time.h"
+
+namespace warren::management {
+
+// A change of a policy takes time for each object of its vhost, on the catalog's shard of all
+// nodes. So a vhost has one change at a time, and a pause after a slow one.
+//
+// Thread safety: any thread that may block.
+class PolicyTurns {
+ public:
+  explicit PolicyTurns(const base::Clock* clock) : clock_(*clock) {}
+
+  // Waits for the vhost's turn, and calls `change`. Returns false if it is cancelled before that.
+  bool Run(const std::string& vhost, absl::FunctionRef<bool()> is_cancelled,
+           absl::FunctionRef<void()> change) {
+    while (!TryBegin(vhost)) {
+      if (is_cancelled()) return false;
+      absl::SleepFor(kRetryAfter);
+    }
+    const base::MonotonicTime began = clock_.Now();
+    change();
+    const base::MonotonicTime now = clock_.Now();
+    const absl::Duration excess = std::max(now - began - kUsualTimeMax, absl::ZeroDuration());
+    const absl::MutexLock lock(&mutex_);
+    busy_until_[vhost] = now + std::min(kPauseFactor * excess, kPauseMax);
+    return true;
+  }
+
+ private:
+  static constexpr absl::Duration kRetryAfter = absl::Milliseconds(5);
+  static constexpr absl::Duration kUsualTimeMax = absl::Milliseconds(50);
+  static constexpr absl::Duration kPauseMax = absl::Seconds(10);
+  static constexpr int kPauseFactor = 8;
+
+  bool TryBegin(const std::string& vhost) {
+    const base::MonotonicTime now = clock_.Now();
+    const absl::MutexLock lock(&mutex_);
+    std::erase_if(busy_until_,
+                  [now](const auto& each) { return each.second && *each.second <= now; });
+    return busy_until_.try_emplace(vhost).second;
+  }
+
+  const base::Clock& clock_;
+  absl::Mutex mutex_;
+  // nullopt: a change runs.
+  std::map<std::string, std::optional<base::MonotonicTime>> busy_until_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace warren::management
