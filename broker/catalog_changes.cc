@@ -57,21 +57,14 @@ cluster::Salt NewSalt() {
   return salt;
 }
 
-// `variant` is a command or a step.
-template <typename Variant>
-bool SetsQuota(const Variant& variant) {
-  const auto* const set = std::get_if<cluster::SetVhostLimits>(&variant);
-  return set != nullptr && set->limits != cluster::WithoutQuotas(set->limits);
-}
-
-// Returns the number of the first step that sets a quota.
-std::optional<size_t> FindQuota(const cluster::Command& command) {
-  if (SetsQuota(command)) return 0;
-  const auto* const batch = std::get_if<cluster::Batch>(&command);
-  for (size_t i = 0; batch != nullptr && i < batch->steps.size(); ++i) {
-    if (SetsQuota(batch->steps[i])) return i;
+// Default limits and backups have quotas too, and must not fail a start or a restore.
+void SkipQuotas(cluster::Batch* batch, const base::Logger& logger) {
+  for (cluster::Step& step : batch->steps) {
+    auto* const set = std::get_if<cluster::SetVhostLimits>(&step);
+    if (set == nullptr || set->limits == cluster::WithoutQuotas(set->limits)) continue;
+    set->limits = cluster::WithoutQuotas(set->limits);
+    logger.Warning("vhost.quotas_skipped", {{"vhost", set->vhost}});
   }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -79,11 +72,13 @@ std::optional<size_t> FindQuota(const cluster::Command& command) {
 cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
   cluster::Outcome outcome;
   // The catalog cannot refuse the command, because its older replicas would accept it.
-  if (const std::optional<size_t> step = FindQuota(command);
-      step && topology()->settings().protocol < replication::kProtocolTenants) {
-    outcome.error = cluster::NeedsUpgrade("the quotas of a vhost");
-    outcome.step = *step;
-    return outcome;
+  if (topology()->settings().protocol < replication::kProtocolTenants) {
+    if (auto* const batch = std::get_if<cluster::Batch>(&command)) SkipQuotas(batch, logger_);
+    const auto* const set = std::get_if<cluster::SetVhostLimits>(&command);
+    if (set != nullptr && set->limits != cluster::WithoutQuotas(set->limits)) {
+      outcome.error = cluster::NeedsUpgrade("the quotas of a vhost");
+      return outcome;
+    }
   }
   absl::Notification done;
   core_->catalog().Submit(

@@ -243,6 +243,18 @@ class DeadLetterQuotasTest(QuotaCase):
         await_that(lambda: waiting() == 0, "the dead letter has left")
 
 
+class UpgradeQuotasTest(QuotaCase):
+    def test_default_quotas_do_not_fail_a_start_before_the_upgrade_is_complete(self):
+        self.node = self.enterContext(Node(management=True, settings={
+            "warren.cluster.protocol_max": 9, "default_limits.vhosts.all.pattern": "new",
+            "default_limits.vhosts.all.max_queues": 5, "default_limits.vhosts.all.max_stored_bytes": QUOTA,
+        }, definitions={"vhosts": [{"name": "/"}, {"name": "new"}]}))
+        self.assertEqual(self.node.api("PUT", "/vhosts/newer", {})[0], 201)
+        self.assertEqual([row["value"] for row in self.node.api("GET", "/vhost-limits")[1]], [{"max-queues": 5}] * 2)
+        self.node.await_log("vhost.quotas_skipped")
+        self.assertIn("upgrade", self.node.api("PUT", "/vhost-limits/new/max-stored-bytes", {"value": 1})[1]["reason"])
+
+
 class ClusterQuotasTest(QuotaCase):
     def test_nodes_share_the_rates_and_the_size_of_headers_also_after_a_restart(self):
         nodes = self.enterContext(Cluster("abc", management=True))
