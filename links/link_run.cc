@@ -1,5 +1,6 @@
 #include "links/link_run.h"
 
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -62,6 +63,11 @@ absl::Status ConnectedRun::Resolve(End end) {
   options.connection_name = spec_.title;
   options.properties.Set("capabilities",
                          amqp::Table{{std::string(broker::kLinksCapability), true}});
+  const Target& source = At(End::kSource).target;
+  if (end == End::kDestination && source.is_local == target->is_local &&
+      std::tie(source.options.host, source.options.port, source.options.vhost) ==
+          std::tie(options.host, options.port, options.vhost))
+    options.properties.Set(broker::kWithinVhostProperty, "true");
   At(end).target = *std::move(target);
   return absl::OkStatus();
 }

@@ -57,4 +57,8 @@ inline constexpr std::string_view kOnlyQueuesHeader = "x-warren-only-queues";
 // ClientMessage::moved_to. Ignored unless the connection belongs to the node itself.
 inline constexpr std::string_view kMoveToProperty = "x-warren-move-to";
 
+// Client property, string: the link publishes what it consumes in the same vhost. So the connection
+// may use Overdraft::kConsumer.
+inline constexpr std::string_view kWithinVhostProperty = "x-warren-within-vhost";
+
 }  // namespace warren::broker

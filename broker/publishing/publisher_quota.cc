@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/ports/link_extensions.h"
 #include "broker/publishing/publisher.h"
 #include "raft/types.h"
 
@@ -23,6 +24,11 @@ StoreDemand DemandOf(const std::vector<OutgoingMessage>& messages) {
     for (const QueuePointer& queue : each.to) demand += DemandOf(each, *queue);
   }
   return demand;
+}
+
+// Such a link consumes on another connection, and acknowledges only after the confirm.
+bool MovesWithinVhost(const Client& client) {
+  return client.Describe().client_properties.FindText(kWithinVhostProperty).has_value();
 }
 
 }  // namespace
@@ -90,7 +96,9 @@ void Publisher::RetryQuota() {
 QuotaWait Publisher::Reserve(StoreDemand demand, QuotaCharge* reserved) const {
   if (!IsLimited() || reserved->bytes() > 0) return {};
   const QuotaWait wait = sender_.quota->Reserve(demand, Overdraft::kNone, reserved);
-  if (!wait.is_endless() || !listener_->ClientConsumes()) return wait;
+  if (!wait.is_endless()) return wait;
+  if (!listener_->ClientConsumes() && !(waits_at_quota_ && MovesWithinVhost(*sender_.client)))
+    return wait;
   return sender_.quota->Reserve(demand, Overdraft::kConsumer, reserved);
 }
 

@@ -103,6 +103,16 @@ class QuotasTest(QuotaCase):
             self.assertEqual(int(frame.body[:2]), number)
             client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
 
+    def test_a_shovel_moves_messages_within_a_full_vhost(self):
+        self.declare("target")
+        self.limit("max-stored-bytes", QUOTA)
+        confirmed, _ = self.fill("q")
+        uri = f"amqp:///{self.vhost}"
+        self.node.api("PUT", f"/parameters/shovel/{self.vhost}/s", {"value": {
+            "src-uri": uri, "src-queue": "q", "dest-uri": uri, "dest-queue": "target"}})
+        client, moved = self.client(), []
+        await_that(lambda: moved.extend(client.take_all("target")) or len(moved) == confirmed, "all messages move")
+
     def test_a_blocked_publisher_can_delete_its_queue(self):
         self.limit("max-stored-bytes", QUOTA)
         client = self.client()
