@@ -25,6 +25,11 @@ bool MayHaveMessages(replication::Group* group) {
   return counts.ready + counts.leased + counts.delayed + counts.retrying > 0;
 }
 
+bool HasDeadLetters(replication::Group* group) {
+  const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
+  return type != nullptr && type->counts(*group->machine()).dead_letters > 0;
+}
+
 bool ReachesMajority(const Shard& shard) {
   int surplus = 0;
   shard.ForEachNode([&](replication::NodeId node, replication::NodeNews, replication::Incarnation) {
@@ -90,6 +95,10 @@ void ShardBroker::OnUnused(GroupId group) {
 void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr) return;
+  // Dead letters may wait for a quota, or for their next attempt after it was removed.
+  const auto quota = shared_->quotas.Find(queue->vhost);
+  if (quota != nullptr && quota->has_limited_publishers() && HasDeadLetters(shard_->Find(group)))
+    return;
   const auto topology = topology_->Current();
   // Its consumers may be in the other cluster.
   if (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group))) {

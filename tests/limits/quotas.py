@@ -252,6 +252,26 @@ class DeadLetterQuotasTest(QuotaCase):
             await_that(lambda name=queue: client.take_all(name), "the copy arrives", 2 * TIMEOUT)
         await_that(lambda: waiting() == 0, "the dead letter has left")
 
+    def test_a_queue_does_not_expire_with_dead_letters_that_wait(self):
+        self.node = self.enterContext(Node(management=True))
+        client = self.client()
+        self.declare("source", queue_type="quorum", dead_letter_exchange="amq.fanout",
+                     dead_letter_strategy="at-least-once", overflow="reject-publish")
+        for queue in ("q", "second"):
+            self.declare(queue)
+            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
+        self.client().publish_confirmed("source", [BODY])
+        self.limit("max-stored-bytes", 1)
+        frame = client.ask("basic.get", {"queue": "source"})
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: self.node.api("GET", "/queues/%2F/source")[1].get("messages_dlx"), "the dead letter waits")
+        self.declare("witness")
+        for queue, milliseconds in (("source", 1), ("witness", 500)):
+            self.node.api("PUT", f"/policies/%2F/{queue}", {"pattern": queue, "definition": {"expires": milliseconds}})
+        await_that(lambda: len(self.node.api("GET", "/queues")[1]) < 4, "a queue expires")
+        self.limit("max-stored-bytes", -1)
+        await_that(lambda: client.take_all("q"), "the dead letter arrives", 2 * TIMEOUT)
+
 
 class UpgradeQuotasTest(QuotaCase):
     def test_default_quotas_do_not_fail_a_start_before_the_upgrade_is_complete(self):
