@@ -22,8 +22,11 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
   // Operators lower the limit for a while to block publishers, which must not stop declarations.
   catalog_.SetDefaultQuota([this] {
     const Resources resources = shared_.alarms.Get().resources;
-    return std::max(DefaultDefinitionBytes(config_.alarms, resources),
-                    DefaultDefinitionBytes(shared_.alarms.Limits(config_.alarms), resources));
+    const uint64_t share =
+        std::max(DefaultDefinitionBytes(config_.alarms, resources),
+                 DefaultDefinitionBytes(shared_.alarms.Limits(config_.alarms), resources));
+    // The only vhost leaves no room for others, and gets all queues that fit below the limit.
+    return publisher_.Get()->vhost_count() == 1 ? 2 * share : share;
   });
   shared_.config = config;
   shared_.publisher = &publisher_;

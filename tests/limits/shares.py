@@ -102,6 +102,13 @@ class DefinitionBytesTest(TenantCase):
         self.assertEqual(self.bind(client, 0, "queue.unbind").name, "queue.unbind-ok")
         self.assertEqual(self.bind(client, "x").name, "queue.bind-ok")
 
+    def test_the_only_virtual_host_has_a_larger_default(self):
+        self.start(SMALL_NODE)
+        shovel = {"value": HUGE_SHOVEL | {"dest-uri": ["amqp://a"] * 4500}}  # It counts about 100 MiB.
+        self.assertIn(QUOTA, str(self.put("/parameters/shovel/own/s", shovel)))
+        self.node.ctl("delete_vhost", "/")
+        self.assertEqual(self.put("/parameters/shovel/own/s", shovel)[0], 201)
+
     def test_replicas_with_different_memory_agree(self):
         nodes = Cluster("ab", definitions=DEFINITIONS, management=True)
         nodes["a"].settings |= SMALL_NODE
