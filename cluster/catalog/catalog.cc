@@ -70,8 +70,10 @@ bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view na
 // A change of a policy compares all names with all patterns, and stops the catalog's shard on each
 // node meanwhile. A deletion cannot be refused, so new names are limited too. The n-th one gets
 // 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
-bool FitsPatternSteps(const VhostContent& vhost, const Command& command, uint64_t steps) {
-  const auto* const put = std::get_if<PutPolicy>(&command);
+// nullopt: the steps that each change of a policy has anyway, so only names need a check.
+bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
+                      std::optional<uint64_t> steps) {
+  const auto* const put = steps ? std::get_if<PutPolicy>(&command) : nullptr;
   const auto* const queue = std::get_if<DeclareQueue>(&command);
   const auto* const exchange = DeclaredExchange(command);
   const std::string* added = nullptr;
@@ -85,28 +87,31 @@ bool FitsPatternSteps(const VhostContent& vhost, const Command& command, uint64_
     if (!is_replaced && each.pattern != nullptr) patterns.push_back(each.pattern.get());
   }
   if (added != nullptr) {
-    PatternBudget budget(steps / (vhost.queues.size() + vhost.exchanges.size() + 1));
+    const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
+    PatternBudget budget(steps.value_or(PatternBudget::ForNames(names).left()) / names);
     return CanCompare(patterns, *added, &budget);
   }
   const auto compiled = Pattern::Compile(put->policy.pattern);
   if (!compiled.ok()) return true;  // The command is refused for that.
   patterns.push_back(compiled->get());
-  PatternBudget budget(steps);
+  PatternBudget budget(*steps);
   const auto fits = [&](const auto& each) { return CanCompare(patterns, each.first, &budget); };
   return std::all_of(vhost.queues.begin(), vhost.queues.end(), fits) &&
          std::all_of(vhost.exchanges.begin(), vhost.exchanges.end(), fits);
 }
 
-// The default quota has no such limit, because ordinary vhosts can be large.
-Refusal CheckPatternSteps(const VhostContent& vhost, const Command& command) {
+// The default is more generous, because ordinary vhosts can be large. It only protects other
+// vhosts.
+Refusal CheckPatternSteps(const State& state, const VhostContent& vhost, const Command& command) {
   constexpr uint64_t kQuotaPerStep = 32;
   constexpr uint64_t kStepsMin = 2'000'000;
-  const std::optional<uint64_t> quota = Enforced(vhost.vhost->limits.max_definition_bytes);
-  if (!quota || FitsPatternSteps(vhost, command, std::max(*quota / kQuotaPerStep, kStepsMin)))
-    return std::nullopt;
+  std::optional<uint64_t> steps = Enforced(vhost.vhost->limits.max_definition_bytes);
+  if (!steps && state.vhosts().size() == 1) return std::nullopt;
+  if (steps) steps = std::max(*steps / kQuotaPerStep, kStepsMin);
+  if (FitsPatternSteps(vhost, command, steps)) return std::nullopt;
   return PreconditionFailed(absl::StrCat(
-      "comparing the policies with the names takes too long for max-definition-bytes (", *quota,
-      "). Use fewer policies, or patterns that begin with ^ and a fixed text, in vhost '",
+      "comparing the policies with the names takes too long for max-definition-bytes. Use fewer "
+      "policies, or patterns that begin with ^ and a fixed text, in vhost '",
       vhost.vhost->name, "'"));
 }
 
@@ -187,7 +192,7 @@ Outcome Catalog::ApplyWithinQuota(const Command& command, uint64_t default_bytes
   if (!quota) return Apply(command, changes);
   Outcome refused;
   refused.error = CheckSizeOfPolicy(command);
-  if (!refused.error) refused.error = CheckPatternSteps(*vhost, command);
+  if (!refused.error) refused.error = CheckPatternSteps(*state_, *vhost, command);
   if (refused.error) return refused;
   const uint64_t before = vhost->DefinitionBytes();
   const size_t told = changes->size();

@@ -109,6 +109,17 @@ class DefinitionBytesTest(TenantCase):
         self.node.ctl("delete_vhost", "/")
         self.assertEqual(self.put("/parameters/shovel/own/s", shovel)[0], 201)
 
+    def test_the_default_refuses_names_that_would_slow_down_the_deletion_of_a_policy(self):
+        self.start()
+        self.node.api("POST", "/definitions/own", {
+            "policies": [{"name": "slow", "pattern": "^(?!x)(a+)+$", "definition": {"alternate-exchange": "x"}}],
+            "exchanges": [{"name": f"x{number}", "type": "direct", "durable": True} for number in range(1000)]})
+        slow = "/exchanges/own/" + "a" * 12 + "-"
+        self.assertIn(QUOTA, str(self.put(slow, {"type": "direct"})))
+        self.assertEqual(self.put("/exchanges/own/aaaa-", {"type": "direct"})[0], 201)
+        self.node.ctl("delete_vhost", "/")
+        self.assertEqual(self.put(slow, {"type": "direct"})[0], 201)
+
     def test_replicas_with_different_memory_agree(self):
         nodes = Cluster("ab", definitions=DEFINITIONS, management=True)
         nodes["a"].settings |= SMALL_NODE
