@@ -183,10 +183,11 @@ net::HttpResponse Api::Answer(const net::HttpRequest& http, const Reception& rec
 
 net::HttpAdmission Api::Admit(const net::HttpRequest& head) const {
   // The server's thread must not wait for a backend. Such logins are checked after the body has
-  // arrived. Until then, all these bodies share the room of one user.
+  // arrived. Credentials that were never accepted share the room of one user.
   const Route* const wanted = routes_.Find(head.path).Find(head.method);
   if (wanted != nullptr && wanted->access != Access::kPublic && !logins_.AnswersAtOnce(head)) {
-    return {.body_bytes_max = BodyBytesMax(*wanted), .user = "\nunchecked"};
+    const std::string user = logins_.LastIdentityOf(head);
+    return {.body_bytes_max = BodyBytesMax(*wanted), .user = user.empty() ? "\nunchecked" : user};
   }
   std::optional<net::HttpAdmission> admission;
   const auto admit = [&](const Route& route, Request& request) {

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 
@@ -103,8 +104,29 @@ void LoginCheck::Begin(const net::HttpRequest& request, bool is_form,
   const broker::Peer peer = PeerOf(request);
   broker_.core().shared().authenticator->LogIn(
       credentials, peer,
-      [check = *this, user = credentials.user, peer, done = std::move(done)](
-          const broker::Login& login) mutable { done(check.OnLogin(login, user, peer)); });
+      [check = *this, user = credentials.user, peer, hash = absl::HashOf(authorization), is_form,
+       done = std::move(done)](const broker::Login& login) mutable {
+        Caller caller = check.OnLogin(login, user, peer);
+        if (caller.principal != nullptr && !is_form) check.Remember(hash, caller);
+        done(std::move(caller));
+      });
+}
+
+void LoginCheck::Remember(size_t hash, const Caller& caller) const {
+  constexpr size_t kIdentitiesMax = 4096;
+  const absl::MutexLock lock(&identities_->mutex);
+  std::map<size_t, std::string>& known = identities_->by_hash;
+  if (known.size() >= kIdentitiesMax && !known.contains(hash)) {
+    const auto next = known.upper_bound(hash);  // As good as a random one.
+    known.erase(next == known.end() ? known.begin() : next);
+  }
+  known[hash] = caller.identity;
+}
+
+std::string LoginCheck::LastIdentityOf(const net::HttpRequest& request) const {
+  const absl::MutexLock lock(&identities_->mutex);
+  const auto found = identities_->by_hash.find(absl::HashOf(request.headers.Get("authorization")));
+  return found == identities_->by_hash.end() ? "" : found->second;
 }
 
 Caller LoginCheck::Check(const amqp::Credentials& credentials, const broker::Peer& peer) const {

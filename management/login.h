@@ -2,12 +2,15 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
 
 #include "amqp/sasl.h"
 #include "base/callback.h"
@@ -47,6 +50,9 @@ class LoginCheck {
   // Returns false if the login of the request, or its permissions, would have to be waited for.
   // Does not block.
   bool AnswersAtOnce(const net::HttpRequest& request) const;
+  // Returns the identity of the last login with the request's credentials; empty if there was none.
+  // Use it only for accounting.
+  std::string LastIdentityOf(const net::HttpRequest& request) const;
   // Like Check() and CheckToken(), but does not block. `is_form`: the credentials are in the body.
   // Calls `done` once, on any thread, possibly after this object was destroyed. Passes nullopt if
   // the request has no credentials that can be checked.
@@ -80,6 +86,11 @@ class LoginCheck {
     std::atomic<uint64_t> accepted = 0;
     std::atomic<uint64_t> refused = 0;
   };
+  struct Identities {
+    absl::Mutex mutex;
+    std::map<size_t, std::string> by_hash ABSL_GUARDED_BY(mutex);  // Of the header authorization.
+  };
+  void Remember(size_t hash, const Caller& caller) const;
   Caller LogIn(const broker::Credentials& credentials, const broker::Peer& peer) const;
   // Counts and logs the result of a login as `user`.
   Caller OnLogin(const broker::Login& login, const std::string& user,
@@ -89,6 +100,7 @@ class LoginCheck {
   const base::Logger log_;
   const Scheme weakest_;
   const std::shared_ptr<Counters> counters_ = std::make_shared<Counters>();  // Shared by copies.
+  const std::shared_ptr<Identities> identities_ = std::make_shared<Identities>();
 };
 
 }  // namespace warren::management

@@ -1,5 +1,6 @@
 """Equal names of different backends are different users; the spellings of one LDAP entry are one user."""
 
+import socket
 import tempfile
 
 from tests.auth import ldap_backend
@@ -88,6 +89,20 @@ class TokenTest(OauthCase):
         token = self.key.token("tag:administrator")
         self.assertEqual(self.api(token, "/definitions", "POST", {"vhosts": [{"name": "new"}]})[0], 204)
         self.assertEqual([row["vhost"] for row in self.node.api("GET", "/users/ann/permissions")[1]], ["/"])
+
+    def test_strangers_cannot_take_the_room_for_a_user_s_large_bodies(self):
+        self.start({"management.http.max_body_size": 200_000})
+        token, large = self.key.token("tag:administrator"), {"comment": "x" * 150_000}
+        self.assertEqual(self.api(token)[0], 200)
+
+        def fill_room():
+            stranger = self.enterContext(socket.create_connection(("127.0.0.1", self.node.management_port)))
+            stranger.sendall(b"POST /api/definitions HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer x\r\n"
+                             b"Content-Length: 200000\r\n\r\n" + b" " * 199_000)
+            return self.api("unknown", "/definitions", "POST", large)[0] == 503
+
+        await_that(fill_room, "strangers have no room")
+        self.assertEqual(self.api(token, "/definitions", "POST", large)[0], 204)
 
     def test_external_users_have_default_limits_and_counts_of_their_own(self):
         self.start_with_ann({"warren.external_user_limits.max_connections": 1})
