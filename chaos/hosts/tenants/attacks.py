@@ -133,6 +133,31 @@ def most_queues(tenant):
         peer.expect(_DECLARE_OK)
 
 
+# ---- Patterns
+
+
+def slowest_policies(tenant):
+    """Each exchange gets the name that is slowest to compare and is still accepted. The pattern matches none of them."""
+    def put_policy(query=""):
+        tenant.api("PUT", f"/policies/{VHOST}/slow{query}",
+                   {"pattern": "(?=a)a*?(?=b)", "definition": {"alternate-exchange": tenant.new_name()}})
+
+    put_policy()
+    length = 200
+    for _ in range(100):
+        if tenant.api("PUT", f"/exchanges/{VHOST}/{'a' * length}!{tenant.new_name()}", {"type": "fanout"}) == 400:
+            length = length * 4 // 5
+    put_policy("?dry_run=true")
+
+
+def slowest_upstream_patterns(tenant):
+    tenant.api("PUT", f"/policies/{VHOST}/upstreams",
+               {"pattern": "^amq.direct$", "definition": {"federation-upstream-pattern": "^(?!x)(a+)+$"}})
+    for _ in range(10):
+        tenant.api("PUT", f"/parameters/federation-upstream/{VHOST}/{'a' * 40}!{tenant.new_name()}",
+                   {"value": {"uri": "amqp://127.0.0.1:1"}})
+
+
 # ---- Links and redrives
 
 
@@ -208,5 +233,5 @@ def largest_stream_subscriptions(tenant):
 
 ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages, dead_letters_that_multiply,
        consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
-       most_connections, largest_definitions, most_queues, links, slowest_redrives, stomp, stomp_over_websocket,
-       largest_stream_messages, largest_stream_subscriptions)
+       most_connections, largest_definitions, most_queues, slowest_policies, slowest_upstream_patterns, links,
+       slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages, largest_stream_subscriptions)

@@ -20,7 +20,7 @@ from chaos.hosts.trial import Verdict
 _LASTS = 600  # Seconds, unless --for is given.
 # The parts of that time: attacks in turn, each with the whole quotas; all together; all together after a restart.
 _IN_TURN, _TOGETHER, _AFTER_RESTART = 0.6, 0.25, 0.15
-_TURN_MIN = 20  # Seconds in which an attack can fill the vhost.
+_TURN_MIN = 18  # Seconds in which an attack can fill the vhost.
 _EXTRA_MAX = 300  # Seconds by which the attacks continue until they have tried all routes, and have filled the vhost.
 _RECLAIMED_WITHIN = 90  # Seconds.
 _PERCENT_MAX = 125
