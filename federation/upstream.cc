@@ -46,8 +46,15 @@ absl::StatusOr<std::vector<UpstreamSetElement>> ElementsOf(const broker::VhostVi
   if (const std::string* const text = TextOf(policy, kPattern)) {
     const auto pattern = cluster::Pattern::Compile(*text);
     if (!pattern.ok()) return pattern.status();
-    return UpstreamsWhere(vhost,
-                          [&](const std::string& name) { return (*pattern)->Matches(name); });
+    // The links of all vhosts wait for these comparisons, after each change of the definitions.
+    constexpr uint64_t kStepsWithQuota = 2000;
+    const bool has_quota =
+        cluster::Enforced(vhost.record().limits.max_definition_bytes).has_value();
+    return UpstreamsWhere(vhost, [&](const std::string& name) {
+      if (!has_quota) return (*pattern)->Matches(name);
+      cluster::PatternBudget budget(kStepsWithQuota);
+      return (*pattern)->Compare(name, &budget) == cluster::Pattern::Result::kMatch;
+    });
   }
   const std::string* const set = TextOf(policy, kSet);
   if (set == nullptr) return Elements();

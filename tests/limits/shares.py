@@ -155,6 +155,15 @@ class DefinitionBytesTest(TenantCase):
         self.assertIn(QUOTA, str(self.put("/policies/own/p", policy)))
         self.assertEqual(self.put("/policies/own/p", policy | {"pattern": "^x1$"})[0], 201)
 
+    def test_a_quota_bounds_the_comparison_of_upstreams_with_a_pattern(self):
+        self.start()
+        await_that(lambda: self.node.api("PUT", f"/vhost-limits/own/{QUOTA}", {"value": 10**8})[0] < 300, "quotas work")
+        for name in ("aaaaaaaaaaa!", "fast!"):
+            self.put(f"/parameters/federation-upstream/own/{name}", {"value": {"uri": "amqp://far", "paused": True}})
+        self.put("/policies/own/p", {"pattern": "^amq.direct$", "definition": {"federation-upstream-pattern": "^(?!x)(a+)+$|!"}})
+        links = await_that(lambda: self.node.api("GET", "/federation-links/own")[1], "a link is listed")
+        self.assertEqual([link["upstream"] for link in links], ["fast!"])
+
     def test_policymakers_cannot_fill_the_memory_with_global_parameters(self):
         self.start(SMALL_NODE)
         large = {"value": "x" * 1_000_000}
