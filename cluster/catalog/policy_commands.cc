@@ -84,6 +84,8 @@ void ResolveAffected(const Policy& changed, PolicyKind kind, const Pattern* befo
   const PolicyMap& policies = work.state.FindVhost(changed.vhost)->Policies(kind);
   const auto found = policies.find(changed.name);
   const Pattern* const pattern = found == policies.end() ? nullptr : found->second.pattern.get();
+  if (pattern != nullptr && before != nullptr && pattern->text() == before->text())
+    before = nullptr;
   const auto may_change = [&](const std::string& name, const std::string& policy) {
     return policy == changed.name || (pattern != nullptr && pattern->Matches(name)) ||
            (before != nullptr && before->Matches(name));
