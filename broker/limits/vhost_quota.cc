@@ -219,11 +219,18 @@ bool VhostQuota::HasSpareMemory() const {
 // Clients may share their buffers, so the charges can be far above the real use. That must not harm
 // a node on which no operator has asked for a quota.
 bool VhostQuota::IsFarBeyondMemory() const {
-  const absl::MutexLock lock(&mutex_);
-  if (HasDefaultMemory() && !context_.has_memory_alarm) return false;
-  const Memory memory = GetMemory();
-  return memory.limit && memory.used > kToleratedBytes &&
-         memory.used - memory.used / 6 > *memory.limit;  // 120 %
+  Memory memory;
+  bool has_news = false;  // Buffers can fill the whole quota between two periodic reports.
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (HasDefaultMemory() && !context_.has_memory_alarm) return false;
+    memory = GetMemory();
+    if (!memory.limit) return false;
+    has_news =
+        !HasDefaultMemory() && Own().memory_bytes > reported_.memory_bytes + *memory.limit / 32;
+  }
+  if (has_news && context_.nodes > 1 && context_.report_soon) context_.report_soon(vhost_);
+  return memory.used > kToleratedBytes && memory.used - memory.used / 11 > *memory.limit;  // 110 %
 }
 
 // ---- Reports ------------------------------------------------------------------------------------

@@ -118,6 +118,23 @@ TEST_F(VhostQuotaTest, MemoryQuotaIsOfTheClusterAndItsDefaultOfEachNode) {
   EXPECT_DOUBLE_EQ(use.fill, 0.9);
 }
 
+TEST_F(VhostQuotaTest, BuffersThatGrowOnAllNodesBetweenPeriodicReportsStayNearTheQuota) {
+  constexpr int64_t kLimit = 100 << 20;
+  Limit(&cluster::VhostLimits::max_memory_bytes, kLimit);
+  std::array<QuotaCharge, 3> buffers;
+  for (size_t node = 0; node < 3; ++node) {
+    nodes_[node].context().report_soon = [this](const std::string&) { Exchange(); };
+    buffers[node] = ChargeMemory(On(node));
+  }
+  int64_t used = 0;
+  for (size_t node = 0; !buffers[node].IsFarBeyondMemory(); node = (node + 1) % 3) {
+    buffers[node].Set(buffers[node].bytes() + (1 << 20));
+    used += 1 << 20;
+  }
+  EXPECT_GT(used, kLimit);
+  EXPECT_LT(used, kLimit / 100 * 120);
+}
+
 TEST_F(VhostQuotaTest, SocketBuffersRefuseNoClientWithTheDefault) {
   Limit(&cluster::VhostLimits::max_memory_bytes, 1000);
   nodes_[0].context().default_memory_bytes = 1000;
