@@ -70,7 +70,9 @@ void Channel::PublishContent() {
   connection_.platform().unfinished->Grow(&unfinished_, bytes, connection_, this);
 }
 
+// Many clients ignore returns, so the log must show the loss.
 void Channel::Return(const amqp::ReplyError& why) {
+  connection_.platform().registry->OnChannelError(connection_, number(), why);
   const IncomingMessage& content = content_.message();
   Send(amqp::BasicReturn{.reply_code = static_cast<uint16_t>(why.code),
                          .reply_text = amqp::ShortText(why),

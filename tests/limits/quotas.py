@@ -103,6 +103,15 @@ class QuotasTest(QuotaCase):
             self.assertEqual(int(frame.body[:2]), number)
             client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
 
+    def test_a_consumer_gets_back_the_messages_that_cannot_wait_and_the_log_shows_it(self):
+        self.limit("max-stored-bytes", 2)
+        client = self.client()
+        client.ask("basic.consume", {"queue": "q"})
+        for _ in range(90):
+            client.publish("", "q", BODY)
+        self.assertEqual(client.next(TIMEOUT).fields["reply-code"], 406)
+        self.node.await_log("PRECONDITION_FAILED - quota max-stored-bytes (2)")
+
     def test_a_shovel_moves_messages_within_a_full_vhost(self):
         self.declare("target")
         self.limit("max-stored-bytes", QUOTA)
