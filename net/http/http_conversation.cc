@@ -203,7 +203,9 @@ void HttpConversation::Send(std::string text) {
 void HttpConversation::Reply(HttpResponse response) {
   const bool never_has_body = response.status == 204 || response.status == 304;
   const bool has_body = exchange_->has_body && !never_has_body;
-  user_ = response.user;
+  // Refusals name no user, but their connections must not pass for new ones.
+  if (!response.user.empty() || response.body.size() > HttpScreen::kSmallBodyBytesMax)
+    user_ = response.user;
   if (has_body && !MakeRoomFor(response.body.size()) && may_be_repeated_) {
     return Refuse(shared_.refuse(503, "the server is sending too many large responses"));
   }

@@ -22,10 +22,20 @@ SocketSettings SocketSettingsOf(const HttpLimits& limits) {
   return sockets;
 }
 
+// Returns the longest idle connection of the user with the most idle ones. By age alone, a user who
+// keeps using all connections would have new ones replaced before their first request.
+HttpConversation* IdleOfLargestUser(const HttpShared& shared) {
+  std::map<std::string_view, size_t> counts;
+  size_t most = 0;
+  for (HttpConversation* const each : shared.idle) most = std::max(most, ++counts[each->user()]);
+  return *std::ranges::find_if(
+      shared.idle, [&](const HttpConversation* each) { return counts[each->user()] == most; });
+}
+
 // Returns the connection that a new one replaces. If one user could make all connections busy, a
 // new connection would be the only idle one, and be replaced before its request has arrived.
 HttpConversation* ConnectionToReplace(const HttpShared& shared) {
-  HttpConversation* chosen = (shared.idle.empty() ? shared.busy : shared.idle).front();
+  HttpConversation* chosen = shared.idle.empty() ? shared.busy.front() : IdleOfLargestUser(shared);
   if (shared.idle.size() >= shared.limits.connections_max / 4) return chosen;
   std::map<std::string_view, size_t> busy;  // By user.
   size_t most = shared.idle.size() + 1;

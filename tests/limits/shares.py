@@ -61,6 +61,15 @@ class HttpSharesTest(TenantCase):
         self.assertEqual(self.node.api("DELETE", "/users/joe")[0], 204)
         self.assertIn(401, [each.getresponse().status for each in redrives])
 
+    def test_a_user_s_connections_do_not_displace_one_that_has_not_sent_its_request_yet(self):
+        self.start({"management.tcp.max_connections": 8})
+        slow = http.client.HTTPConnection("127.0.0.1", self.node.management_port, timeout=TIMEOUT)
+        self.enterContext(contextlib.closing(slow)).connect()
+        for path in ["/whoami", "/nothing"] * 10:
+            self.send("GET", path, None).getresponse().read()
+        slow.request("GET", "/api/whoami")
+        self.assertEqual(slow.getresponse().status, 401)
+
     def test_dry_runs_do_not_copy_other_virtual_hosts(self):
         self.start()
         self.node.api("POST", "/definitions/%2F", {"bindings": [
