@@ -69,7 +69,7 @@ bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view na
 
 // A change of a policy compares all names with all patterns, and stops the catalog's shard on each
 // node meanwhile. A deletion cannot be refused, so new names are limited too. The n-th one gets
-// 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
+// about 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
 // nullopt: the steps that each change of a policy has anyway, so only names need a check.
 bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
                       std::optional<uint64_t> steps) {
@@ -88,7 +88,9 @@ bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
   }
   if (added != nullptr) {
     const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
-    PatternBudget budget(steps.value_or(PatternBudget::ForNames(names).left()) / names);
+    constexpr size_t kNamesAhead = 1000;  // Otherwise the first names alone take several budgets.
+    PatternBudget budget(steps ? *steps / (names + kNamesAhead)
+                               : PatternBudget::ForNames(names).left() / names);
     return CanCompare(patterns, *added, &budget);
   }
   const auto compiled = Pattern::Compile(put->policy.pattern);

@@ -164,6 +164,13 @@ class DefinitionBytesTest(TenantCase):
         self.assertIn(QUOTA, str(self.put("/policies/own/p", policy)))
         self.assertEqual(self.put("/policies/own/p", policy | {"pattern": "^x1$"})[0], 201)
 
+    def test_a_quota_bounds_the_comparison_of_the_first_names_too(self):
+        self.start()
+        await_that(lambda: self.node.api("PUT", f"/vhost-limits/own/{QUOTA}", {"value": 10**7})[0] < 300, "quotas work")
+        self.put("/policies/own/p", {"pattern": "(?=a)a*?(?=b)", "definition": {"alternate-exchange": "x"}})
+        self.assertIn(QUOTA, str(self.put(f"/exchanges/own/{'a' * 60}", {"type": "fanout"})))
+        self.assertEqual(self.put(f"/exchanges/own/{'a' * 20}", {"type": "fanout"})[0], 201)
+
     def test_a_quota_bounds_the_comparison_of_upstreams_with_a_pattern(self):
         self.start()
         await_that(lambda: self.node.api("PUT", f"/vhost-limits/own/{QUOTA}", {"value": 10**8})[0] < 300, "quotas work")
