@@ -1,14 +1,17 @@
 #include "auth/oauth/backend.h"
 
 #include <condition_variable>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "auth/oauth/browser_login.h"
+#include "auth/oauth/token.h"
 #include "auth/oauth/token_user.h"
 #include "auth/oauth/verifier.h"
+#include "base/fair_queue.h"
 #include "base/status_macros.h"
 #include "base/thread_name.h"
 #include "base/timed_wait.h"
@@ -33,6 +36,12 @@ struct PendingLogins {
 };
 
 broker::Login Undecided(const char* why) { return {.why_not = why, .is_error = true}; }
+
+// Only a token with a valid signature can be costly, so the subject needs no verification here.
+base::Share ShareOf(const PendingLogins::Entry& entry) {
+  const absl::StatusOr<Token> token = ParseToken(entry.token.Reveal());
+  return {.owner = token.ok() ? TextIn(token->claims, "sub").substr(0, UINT8_MAX) : ""};
+}
 
 void VerifyAll(PendingLogins logins, const Verifier& verifier, Verifier::Attempt attempt,
                const base::Clock& clock, PendingLogins* waiting) {
@@ -129,21 +138,34 @@ void Backend::Work() {
   base::NameThisThread("oauth");
   Shared& shared = *shared_;
   PendingLogins waiting;
-  for (bool is_stopped = false; !is_stopped;) {
+  base::FairQueue<std::pair<base::Share, PendingLogins::Entry>> turns({.running_max = 1});
+  PendingLogins next;
+  for (bool is_stopped = false; !is_stopped || turns.size() > 0;) {
     std::unique_lock lock(shared.mutex);
-    base::WaitFor(shared.changed, lock, shared.verifier->settings().key_retry_interval, [&shared] {
-      return shared.is_stopped || shared.has_download_ended || !shared.arrived.all.empty();
+    shared.arrived.bytes -= std::exchange(next.bytes, 0);  // Tokens count until they are verified.
+    base::WaitFor(shared.changed, lock, shared.verifier->settings().key_retry_interval, [&] {
+      return shared.is_stopped || shared.has_download_ended || !shared.arrived.all.empty() ||
+             turns.size() > 0;
     });
     is_stopped = shared.is_stopped;
     const std::shared_ptr<const Verifier> verifier = shared.verifier;
-    PendingLogins arrived = std::exchange(shared.arrived, {});
+    auto arrived = std::exchange(shared.arrived.all, {});
     const bool has_download_ended = std::exchange(shared.has_download_ended, false);
     lock.unlock();
     if (has_download_ended) {
       VerifyAll(std::exchange(waiting, {}), *verifier, Verifier::Attempt::kAfterDownload, clock_,
                 &waiting);
     }
-    VerifyAll(std::move(arrived), *verifier, Verifier::Attempt::kFirst, clock_, &waiting);
+    for (PendingLogins::Entry& entry : arrived) {
+      const base::Share share = ShareOf(entry);
+      turns.Push(share, {share, std::move(entry)});
+    }
+    if (auto turn = turns.Take()) {
+      next.Add(std::move(turn->second));
+      turns.Finish(turn->first);
+    }
+    VerifyAll({.all = std::exchange(next.all, {})}, *verifier, Verifier::Attempt::kFirst, clock_,
+              &waiting);
     if (!is_stopped) verifier->RefreshKeys();
   }
   for (PendingLogins::Entry& entry : waiting.all) entry.done(Undecided("the node is stopping"));

@@ -1,5 +1,7 @@
 """Equal names of different backends are different users; the spellings of one LDAP entry are one user."""
 
+import re
+import signal
 import socket
 import tempfile
 
@@ -103,6 +105,24 @@ class TokenTest(OauthCase):
 
         await_that(fill_room, "strangers have no room")
         self.assertEqual(self.api(token, "/definitions", "POST", large)[0], 204)
+
+    def test_costly_tokens_of_one_user_take_turns_with_other_tokens(self):
+        self.start(scope_pattern_syntax="regex")
+        scopes = [f"read:a{{999}}{number}/b{{999}}" for number in range(10)]
+        sent = [self.key.token("tag:administrator", *scopes, sub="eve")] * 40
+        sent.append(self.key.token("tag:administrator", sub="boss"))
+        clients = [self.enterContext(socket.create_connection(("127.0.0.1", self.node.management_port))) for _ in sent]
+        self.node.group.signal(signal.SIGSTOP)
+        for client, token in zip(clients, sent):
+            client.sendall(f"DELETE /api/connections/username/x HTTP/1.1\r\nHost: x\r\n"
+                           f"Authorization: Bearer {token}\r\n\r\n".encode())
+        self.node.group.signal(signal.SIGCONT)
+
+        def served():
+            return re.findall(r"management.changed user=(\w+)", self.node.log())
+
+        await_that(lambda: len(served()) == len(sent), "all requests are answered")
+        self.assertLess(served().index("boss"), 30)
 
     def test_external_users_have_default_limits_and_counts_of_their_own(self):
         self.start_with_ann({"warren.external_user_limits.max_connections": 1})
