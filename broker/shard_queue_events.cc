@@ -150,8 +150,8 @@ void ShardBroker::BeginDeadLetters() {
        .logger = logger_,
        .quotas = &shared_->quotas,
        .try_reserve =
-           [this](const cluster::Queue& queue, StoreDemand demand) {
-             return quota_meter_->TryReserve(queue, demand, Overdraft::kDeadLetters);
+           [this](const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft) {
+             return quota_meter_->TryReserve(queue, demand, overdraft);
            }});
 }
 

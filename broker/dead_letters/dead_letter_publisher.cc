@@ -253,7 +253,13 @@ bool DeadLetterPublisher::ReserveCopies(const Letter& letter, const cluster::Que
   // A chain of queues could make a small message a thousand times as large, by its x-death.
   const bool only_moves =
       routed.queue_count() == 1 && (target->is_on_disk() || !source.is_on_disk());
-  return only_moves ? !quota->IsFarBeyondRoom(demand) : platform_.try_reserve(*target, demand);
+  if (only_moves && !quota->IsFarBeyondRoom(demand)) return true;
+  if (!source.owner && !source.auto_delete)
+    return !only_moves && platform_.try_reserve(*target, demand, Overdraft::kDeadLetters);
+  if (platform_.try_reserve(*target, demand, Overdraft::kUrgentDeadLetters)) return true;
+  platform_.logger.Warning("dead_letter.at_risk",
+                           {{"queue", source.name}, {"vhost", source.vhost}});
+  return false;
 }
 
 // The wait has no limit, so the letter must not be in memory only.

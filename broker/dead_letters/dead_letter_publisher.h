@@ -78,7 +78,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     base::Logger logger;
     const VhostQuotas* quotas = nullptr;  // If it is null, `try_reserve` is not called.
     // Returns whether the vhost of the queue may store these further bytes there.
-    std::function<bool(const cluster::Queue&, StoreDemand)> try_reserve = nullptr;
+    std::function<bool(const cluster::Queue&, StoreDemand, Overdraft)> try_reserve = nullptr;
   };
   DeadLetterPublisher() = default;
   // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader

@@ -109,7 +109,8 @@ QuotaWait VhostQuota::Await(const RateDemand& demand, RateTurn* turn) {
 // ---- Stored bytes -------------------------------------------------------------------------------
 
 uint64_t VhostQuota::Space::Room(Overdraft overdraft) const {
-  const uint64_t most = limit + limit / 100 * static_cast<uint64_t>(overdraft);
+  const uint64_t least = overdraft == Overdraft::kUrgentDeadLetters ? kToleratedBytes : 0;
+  const uint64_t most = limit + std::max(least, limit / 100 * static_cast<uint64_t>(overdraft));
   return most - std::min(most, used);
 }
 
@@ -150,7 +151,7 @@ std::optional<Quota> VhostQuota::FindFull(StoreDemand demand, Overdraft overdraf
 QuotaWait VhostQuota::Reserve(StoreDemand demand, Overdraft overdraft, QuotaCharge* reserved) {
   const absl::MutexLock lock(&mutex_);
   // Dead letters that wait can be overtaken, and many expire at a start.
-  const bool awaits_reports = context_.is_starting && overdraft != Overdraft::kDeadLetters;
+  const bool awaits_reports = context_.is_starting && overdraft < Overdraft::kDeadLetters;
   QuotaWait wait;
   bool is_limited = false;
   for (const Space& space : SpacesFor(demand)) {

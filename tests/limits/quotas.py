@@ -261,6 +261,21 @@ class DeadLetterQuotasTest(QuotaCase):
             await_that(lambda name=queue: client.take_all(name), "the copy arrives", 2 * TIMEOUT)
         await_that(lambda: waiting() == 0, "the dead letter has left")
 
+    def test_dead_letters_leave_an_exclusive_queue_of_a_full_vhost(self):
+        self.node = self.enterContext(Node(management=True))
+        client = self.client()
+        client.ask("queue.declare", {"queue": "source", "exclusive": True,
+                                     "arguments": {"x-dead-letter-exchange": Value("S", "amq.fanout")}})
+        for queue in ("q", "second"):
+            self.declare(queue)
+            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
+        self.client().publish_confirmed("source", [BODY])
+        self.limit("max-stored-bytes", 1)
+        frame = client.ask("basic.get", {"queue": "source"})
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        for queue in ("q", "second"):
+            await_that(lambda name=queue: client.take_all(name), "the copy arrives")
+
     def test_a_queue_does_not_expire_with_dead_letters_that_wait(self):
         self.node = self.enterContext(Node(management=True))
         client = self.client()
