@@ -89,8 +89,10 @@ bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
   if (added != nullptr) {
     const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
     constexpr size_t kNamesAhead = 1000;  // Otherwise the first names alone take several budgets.
+    constexpr size_t kUsualSteps = 64;    // Some vhosts have a policy for each queue.
     PatternBudget budget(steps ? *steps / (names + kNamesAhead)
-                               : PatternBudget::ForNames(names).left() / names);
+                               : PatternBudget::ForNames(names).left() / names +
+                                     kUsualSteps * patterns.size());
     return CanCompare(patterns, *added, &budget);
   }
   const auto compiled = Pattern::Compile(put->policy.pattern);

@@ -129,6 +129,15 @@ class DefinitionBytesTest(TenantCase):
         self.node.ctl("delete_vhost", "/")
         self.assertEqual(self.put(slow, {"type": "direct"})[0], 201)
 
+    def test_the_default_accepts_a_policy_for_each_name(self):
+        self.start()
+        names = [f"orders.{number}" for number in range(1500)]
+        self.node.api("POST", "/definitions/own", {
+            "policies": [{"name": name, "pattern": f"^{name}$", "definition": {"alternate-exchange": "x"}} for name in names],
+            "exchanges": [{"name": name, "type": "direct", "durable": True} for name in names]})
+        self.assertEqual(len(self.node.api("GET", "/policies/own")[1]), len(names))
+        self.assertEqual(self.put("/exchanges/own/orders.new", {"type": "direct"})[0], 201)
+
     def test_replicas_with_different_memory_agree(self):
         nodes = Cluster("ab", definitions=DEFINITIONS, management=True)
         nodes["a"].settings |= SMALL_NODE
