@@ -13,6 +13,8 @@
 
 #include "base/plugins.h"
 #include "base/text.h"
+#include "broker/access/principal.h"
+#include "cluster/access/permissions.h"
 #include "management/http/reply.h"
 #include "management/request_audit.h"
 
@@ -91,6 +93,23 @@ Lane LaneOf(const Route& route, const net::HttpRequest& http) {
   return is_costly ? Lane::kCostlyChange : Lane::kChange;
 }
 
+// A list of a vhost's clients needs about as much memory as they do. A backend is not asked, so
+// its users count for all vhosts.
+bool IsLargeTenant(broker::Broker& broker, const Caller& caller) {
+  constexpr uint64_t kSmallBytesMax = 16 << 20;
+  for (const char* const tag : {"administrator", "monitoring"}) {
+    if (std::ranges::count(caller.tags, tag) > 0) return false;
+  }
+  const broker::Principal& user = *caller.principal;
+  cluster::AccessRules rules;
+  return std::ranges::any_of(broker.core().shared().quotas.All(), [&](const auto& quota) {
+    if (quota->KnownBytes().memory_bytes <= kSmallBytesMax) return false;
+    return user.backend() != broker::kInternalBackend ||
+           user.Decide({.vhost = quota->vhost()}, *broker.topology(), &rules) !=
+               broker::Decision::kRefused;
+  });
+}
+
 net::HttpResponse NoSuchVhost(const Request& request) {
   const bool creates = request.http.method == "PUT" || request.http.method == "POST";
   return creates ? NotFound("vhost_not_found") : NotFound();
@@ -156,16 +175,20 @@ void Api::Receive(const net::HttpRequest& http, base::Callback<void(Reception)> 
   const bool is_form = route->method == "POST" && route->path == "/api/login";
   if (!is_form && (route->access == Access::kPublic || IsForged(cors_, http)))
     return done(std::move(reception));
-  logins_.Begin(
-      http, is_form, [reception, done = std::move(done)](std::optional<Caller> login) mutable {
-        if (login && login->principal != nullptr) {
-          reception.share = {.owner = "user " + login->identity,
-                             .is_privileged = std::ranges::count(login->tags, "administrator") > 0};
-          reception.may_wait_for_backend = login->principal->check_interval().has_value();
-        }
-        reception.login = std::move(login);
-        done(std::move(reception));
-      });
+  logins_.Begin(http, is_form,
+                [reception, broker = &context_.broker,
+                 done = std::move(done)](std::optional<Caller> login) mutable {
+                  if (login && login->principal != nullptr) {
+                    reception.share = {
+                        .owner = "user " + login->identity,
+                        .is_privileged = std::ranges::count(login->tags, "administrator") > 0};
+                    reception.may_wait_for_backend = login->principal->check_interval().has_value();
+                    if (reception.lane == Lane::kRead && IsLargeTenant(*broker, *login))
+                      reception.lane = Lane::kLargeRead;
+                  }
+                  reception.login = std::move(login);
+                  done(std::move(reception));
+                });
 }
 
 net::HttpResponse Api::Answer(const net::HttpRequest& http, const Reception& reception) const {

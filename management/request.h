@@ -40,9 +40,10 @@ enum class Lane : uint8_t {
   kChange,        // May wait 30 seconds for a queue or a catalog without a majority.
   kCostlyChange,  // May need megabytes, or seconds of work.
   kHealthCheck,
-  kWatch,  // Repeated by LiveUpdates.
+  kWatch,      // Repeated by LiveUpdates.
+  kLargeRead,  // Of a tenant with so many clients that a list of them needs megabytes.
 };
-inline constexpr size_t kLanes = 5;
+inline constexpr size_t kLanes = 6;
 
 // The facts about a request that are known before it gets a thread.
 struct Reception {

@@ -19,6 +19,7 @@ constexpr std::array<net::BlockingHttpHandler::Limits, kLanes> kPoolLimits = {{
     {.running_max = 8, .reserve = 2, .waiting_max = 512},
     {.running_max = 12, .reserve = 4, .waiting_max = 512},
     {.running_max = 6, .reserve = 2, .waiting_max = 512},
+    {.running_max = 2, .reserve = 0, .waiting_max = 512},
 }};
 
 }  // namespace
@@ -81,7 +82,8 @@ void RequestPools::Receive(const std::shared_ptr<Arrival>& arrival) {
 }
 
 void RequestPools::Enqueue(Arrival* arrival, Reception reception) {
-  const auto lane = static_cast<size_t>(arrival->is_watch ? Lane::kWatch : reception.lane);
+  const bool is_small_watch = arrival->is_watch && reception.lane != Lane::kLargeRead;
+  const auto lane = static_cast<size_t>(is_small_watch ? Lane::kWatch : reception.lane);
   net::BlockingHttpHandler& pool = *pools_[lane][reception.may_wait_for_backend ? 1 : 0];
   const base::Share share = reception.share;
   reception.replier = arrival->replier.get();

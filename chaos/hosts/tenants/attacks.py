@@ -111,6 +111,14 @@ def most_channels_and_consumers(tenant):
                   method("basic.consume", {"queue": "idle", "arguments": arguments}, channel))
 
 
+def most_small_consumers(tenant):
+    """They cost little, but make long lists."""
+    peer = tenant.amqp()
+    peer.send(_queue("invoices", _QUORUM), reads=False)
+    for channel in range(2, 2048):
+        peer.send(method("channel.open", channel=channel), method("basic.consume", {"queue": "invoices"}, channel))
+
+
 def most_connections(tenant):
     for _ in range(20):
         tenant.hold(5672).send(wire.PROTOCOL_HEADER)  # This handshake never ends.
@@ -233,5 +241,5 @@ def largest_stream_subscriptions(tenant):
 
 ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages, dead_letters_that_multiply,
        consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
-       most_connections, largest_definitions, most_queues, slowest_policies, slowest_upstream_patterns, links,
+       most_small_consumers, most_connections, largest_definitions, most_queues, slowest_policies, slowest_upstream_patterns, links,
        slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages, largest_stream_subscriptions)
