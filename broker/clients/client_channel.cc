@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "broker/access/user_names.h"
+#include "broker/clients/room_for_lists.h"
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/ports/stream_handle.h"
@@ -86,9 +87,11 @@ void ClientChannel::Consume(std::string queue, Consumer::Options options, Result
       [this, wanted, done = std::move(done)](DirectoryResult<QueuePointer> found) mutable {
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
           return done(std::move(*error));
-        const uint64_t bytes = ClientContext::MemoryOfConsumer(
-            wanted->arguments.bytes().size(),
-            wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size());
+        const uint64_t bytes = WithRoomForLists(
+            client_,
+            ClientContext::MemoryOfConsumer(
+                wanted->arguments.bytes().size(),
+                wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size()));
         if (Refusal refusal = client_.AdmitMemory(bytes, ReplyCode::kPreconditionFailed))
           return done(*std::move(refusal));
         wanted->memory = std::make_shared<QuotaCharge>(ChargeMemory(client_.quota(), bytes));

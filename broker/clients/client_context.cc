@@ -11,6 +11,7 @@
 #include "broker/access/claimed_name.h"
 #include "broker/access/user_names.h"
 #include "broker/clients/client_channel.h"
+#include "broker/clients/room_for_lists.h"
 #include "broker/events/audit.h"
 #include "broker/limits/vhost_quotas.h"
 
@@ -251,7 +252,7 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
   const std::string refused = VhostRefused(vhost, user_);
   if (!is_allowed) return RefuseVhost(vhost, refused);
   if (platform_.quotas != nullptr) quota_ = platform_.quotas->Open(vhost);
-  const uint64_t bytes = MemoryOfConnection();
+  const uint64_t bytes = WithRoomForLists(*this, MemoryOfConnection());
   if (Refusal refusal = AdmitMemory(bytes, amqp::ReplyCode::kNotAllowed)) return refusal;
   const Admission admission = platform_.registry->AdmitConnection(topology, *principal_, vhost);
   const auto reached = [&](const std::string& what) {
@@ -280,7 +281,8 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
 
 Refusal ClientContext::AdmitChannel() {
   // A refusal closes the connection, and so would end its consumers.
-  Refusal refusal = AdmitMemory(kChannelBytes, amqp::ReplyCode::kNotAllowed);
+  Refusal refusal =
+      AdmitMemory(WithRoomForLists(*this, kChannelBytes), amqp::ReplyCode::kNotAllowed);
   if (refusal && (!Consumes() || memory_.IsFarBeyondMemory())) return refusal;
   const Admission admission = platform_.registry->AdmitChannel(*platform_.topology(), *principal_);
   if (admission.verdict == Admission::kYes) return std::nullopt;
@@ -295,7 +297,7 @@ Refusal ClientContext::AdmitChannel() {
 void ClientContext::AddChannel(std::unique_ptr<ClientChannel> channel) {
   const uint16_t number = channel->number();
   channels_.emplace(number, std::move(channel));
-  memory_.Set(memory_.bytes() + kChannelBytes);
+  memory_.Set(memory_.bytes() + WithRoomForLists(*this, kChannelBytes));
   ++counters_->channels_opened;
   platform_.registry->OnChannelOpened(*this, number);
 }
@@ -307,7 +309,8 @@ void ClientContext::RemoveChannel(uint16_t number) {
   const std::unique_ptr<ClientChannel> channel = std::move(found->second);
   channels_.erase(found);
   channel->Release();
-  memory_.Set(memory_.bytes() - kChannelBytes);
+  // The quota may have been set after the channel was charged.
+  memory_.Set(memory_.bytes() - std::min(memory_.bytes(), WithRoomForLists(*this, kChannelBytes)));
   ++counters_->channels_closed;
   platform_.registry->ChannelsGone(identity_, 1);
   platform_.registry->OnChannelClosed(*this, number);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/clients/room_for_lists.h"
 #include "broker/clients/super_streams.h"
 #include "protocols/stream/session.h"
 
@@ -38,10 +39,11 @@ bool AreAcceptable(const StringMap& properties) {
          (!name.empty() || !IsSingleActive(properties));
 }
 
-uint64_t MemoryOf(const Subscribe& request) {
+uint64_t MemoryOf(const ClientContext& client, const Subscribe& request) {
   uint64_t bytes = 0;
   for (const auto& [key, value] : request.properties.entries) bytes += key.size() + value.size();
-  return ClientContext::MemoryOfConsumer(bytes, request.properties.entries.size());
+  return WithRoomForLists(
+      client, ClientContext::MemoryOfConsumer(bytes, request.properties.entries.size()));
 }
 
 StreamSelection SelectionOf(const Subscribe& request) {
@@ -81,7 +83,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
         connection_(owner->connection_),
         id_(request.subscription_id),
         handle_(std::move(handle)),
-        memory_(ChargeMemory(connection_.quota(), MemoryOf(request))),
+        memory_(ChargeMemory(connection_.quota(), MemoryOf(connection_, request))),
         group_(std::move(group)),
         properties_(ToTable(request.properties.entries)),
         selection_(SelectionOf(request)),
@@ -246,8 +248,8 @@ void Subscriptions::Add(const Subscribe& request, std::shared_ptr<QueueHandle> h
   if (vhost == nullptr || !AreAcceptable(request.properties.entries)) {
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }
-  if (const Refusal why =
-          connection_.AdmitMemory(MemoryOf(request), amqp::ReplyCode::kPreconditionFailed)) {
+  if (const Refusal why = connection_.AdmitMemory(MemoryOf(connection_, request),
+                                                  amqp::ReplyCode::kPreconditionFailed)) {
     connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }

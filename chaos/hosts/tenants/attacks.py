@@ -241,5 +241,6 @@ def largest_stream_subscriptions(tenant):
 
 ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages, dead_letters_that_multiply,
        consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
-       most_small_consumers, most_connections, largest_definitions, most_queues, slowest_policies, slowest_upstream_patterns, links,
-       slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages, largest_stream_subscriptions)
+       most_small_consumers, most_connections, largest_definitions, most_queues, slowest_policies,
+       slowest_upstream_patterns, links, slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages,
+       largest_stream_subscriptions)
