@@ -93,8 +93,17 @@ Lane LaneOf(const Route& route, const net::HttpRequest& http) {
   return is_costly ? Lane::kCostlyChange : Lane::kChange;
 }
 
-// A list of a vhost's clients needs about as much memory as they do. A backend is not asked, so
-// its users count for all vhosts.
+// Returns whether the route collects a list of clients, even if it only wants one of them.
+bool ListsClients(const Route& route) {
+  for (const char* const part : {"/connections", "/channels", "/consumers", "/stream/publishers",
+                                 "/overview", "/deprecated-features/used"}) {
+    if (route.path.find(part) != std::string_view::npos) return true;
+  }
+  return route.method == "GET" && route.path == "/api/queues/{vhost}/{name}";
+}
+
+// A list of a vhost's clients needs about as much memory as they do. No server is asked, so the
+// users of LDAP and HTTP backends count for all vhosts.
 bool IsLargeTenant(broker::Broker& broker, const Caller& caller) {
   constexpr uint64_t kSmallBytesMax = 16 << 20;
   for (const char* const tag : {"administrator", "monitoring"}) {
@@ -104,9 +113,8 @@ bool IsLargeTenant(broker::Broker& broker, const Caller& caller) {
   cluster::AccessRules rules;
   return std::ranges::any_of(broker.core().shared().quotas.All(), [&](const auto& quota) {
     if (quota->KnownBytes().memory_bytes <= kSmallBytesMax) return false;
-    return user.backend() != broker::kInternalBackend ||
-           user.Decide({.vhost = quota->vhost()}, *broker.topology(), &rules) !=
-               broker::Decision::kRefused;
+    return user.Decide({.vhost = quota->vhost()}, *broker.topology(), &rules) !=
+           broker::Decision::kRefused;
   });
 }
 
@@ -176,14 +184,14 @@ void Api::Receive(const net::HttpRequest& http, base::Callback<void(Reception)> 
   if (!is_form && (route->access == Access::kPublic || IsForged(cors_, http)))
     return done(std::move(reception));
   logins_.Begin(http, is_form,
-                [reception, broker = &context_.broker,
+                [reception, broker = &context_.broker, lists_clients = ListsClients(*route),
                  done = std::move(done)](std::optional<Caller> login) mutable {
                   if (login && login->principal != nullptr) {
                     reception.share = {
                         .owner = "user " + login->identity,
                         .is_privileged = std::ranges::count(login->tags, "administrator") > 0};
                     reception.may_wait_for_backend = login->principal->check_interval().has_value();
-                    if (reception.lane == Lane::kRead && IsLargeTenant(*broker, *login))
+                    if (lists_clients && IsLargeTenant(*broker, *login))
                       reception.lane = Lane::kLargeRead;
                   }
                   reception.login = std::move(login);

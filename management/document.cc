@@ -30,7 +30,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
   `management.http.max_body_size`.
 - Routes that have a dry run accept `?dry_run=true`. They then change nothing, and return a
   [preview](operations.md#preview-a-change). Other routes answer 400 to this parameter.
-- A user without the tag `monitoring` gets one read at a time while the clients of its virtual host use over 16 MiB.
+- A user without the tag `monitoring` gets one request about clients at a time while those of its virtual host use over
+  16 MiB. The overview and the details of a queue are such requests.
 - Each user has a share of the threads: 16 changes and 4 reads at a time, or fewer while other users are busy. Of the
   changes that take messages, set policies, are dry runs or have more than 64 KiB, 3 run at a time. Further requests wait
   for up to 20 seconds; beyond 256, they get 503. Administrators have a reserve. Deleting a user ends its requests.

@@ -1,5 +1,6 @@
 """The HTTP backend, and with it the parts that all backends share: chain, cache, diagnosis and owners of links."""
 
+import concurrent.futures
 import http.server
 import os
 import pathlib
@@ -15,6 +16,7 @@ from unittest import mock
 
 from tests.harness import certificates, http_client, programs, runner
 from tests.harness.amqp.player import Mismatch
+from tests.harness.amqp.wire import Value
 from tests.harness.definitions import ADMIN, permissions
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
@@ -204,6 +206,42 @@ class ChainTest(BackendCase):
         self.assertLess(len(self.web.asked("/resource")), 100)
         released.set()
         await_that(lambda: len(self.web.asked("/resource")) > 120, "the server gets the other questions")
+
+    def hold_requests_of_a_large_tenant(self, method, path):
+        """Sends four requests of eve, whose permission checks hang. Returns the list of these checks."""
+        self.start({"auth_http.request_timeout": 600_000, "warren.auth.timeout": 600_000})
+        await_that(lambda: self.node.api("PUT", "/vhost-limits/%2F/max-memory-bytes", {"value": 10**9})[0] < 300, "quotas work")
+        client = self.node.client(**ANN)
+        self.assertTrue(self.declares(client, "q"))
+        for _ in range(50):
+            client.ask("basic.consume", {"queue": "q", "arguments": {"a": Value("S", "x" * 120_000)}})
+        await_that(lambda: self.node.api("GET", "/vhost-quotas")[1][0]["quotas"]["max-memory-bytes"]["used"] > 17 << 20,
+                   "the clients count")
+        usual, held, released = self.web.answer, [], threading.Event()
+
+        def answer(asked, fields):
+            if (asked, fields["username"]) == ("/vhost", "eve"):
+                held.append(fields)
+                released.wait()
+            return usual(asked, fields)
+
+        self.web.answer = answer
+        threads = self.enterContext(concurrent.futures.ThreadPoolExecutor(4))
+        self.addCleanup(released.set)
+        for _ in range(4):
+            threads.submit(self.node.request, method, path, login=("eve", PASSWORD))
+        await_that(lambda: held, "the server has the first question")
+        return held
+
+    def test_a_large_tenant_s_requests_about_messages_do_not_wait_for_each_other(self):
+        held = self.hold_requests_of_a_large_tenant("GET", "/vhosts/%2F/find-message?id=x")
+        await_that(lambda: len(held) > 1, "a second request runs")
+
+    def test_a_large_tenant_cancels_one_consumer_at_a_time(self):
+        held = self.hold_requests_of_a_large_tenant("DELETE", "/consumers/%2F/channel/tag")
+        for _ in range(5):
+            self.assertEqual(self.node.api("GET", "/whoami", login=("ann", PASSWORD))[0], 200)
+        self.assertEqual(len(held), 1)
 
     def test_the_status_403_revokes_a_permission(self):
         self.start()
