@@ -1,4 +1,5 @@
 // Publisher: makes messages wait for the quotas of their vhost, or refuses them.
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -15,7 +16,11 @@ namespace {
 constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 
 StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
-  return DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
+  StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
+  const bool leaves_id = message.message.producer ||
+                         (queue.config.deduplication && !message.message.deduplication_id.empty());
+  if (leaves_id) demand.in_memory = std::max<uint64_t>(demand.in_memory, raft::kEntryOverheadBytes);
+  return demand;
 }
 
 StoreDemand DemandOf(const std::vector<OutgoingMessage>& messages) {
