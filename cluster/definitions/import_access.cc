@@ -122,7 +122,12 @@ void ReadTopicPermission(ObjectReader& from, const ImportOptions& options, Impor
 // RabbitMQ stores the limits of vhosts as parameters, so import_settings.cc calls this function.
 void ReadVhostLimits(ObjectReader& value, std::string vhost, Import* import) {
   SetVhostLimits set{.vhost = std::move(vhost), .limits = {}};
-  for (const Limit& limit : LimitsOf(&set.limits)) *limit.value = value.Integer(limit.name);
+  for (const Limit& limit : LimitsOf(&set.limits)) {
+    *limit.value = value.Integer(limit.name);
+    // The files of RabbitMQ cannot have quotas, and must not remove those of this cluster.
+    if (*limit.value || limit.name == "max-connections" || limit.name == "max-queues")
+      set.only.emplace_back(limit.name);
+  }
   AddStep(value, std::move(set), import);
 }
 
