@@ -1,5 +1,6 @@
 """Tests of the quotas of virtual hosts."""
 
+import itertools
 import socket
 import time
 import unittest
@@ -188,6 +189,36 @@ class QuotasTest(QuotaCase):
         client.ask("queue.purge", {"queue": "volatile"})
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
+    def test_remembered_ids_count_as_memory(self):
+        self.limit("max-memory-bytes", 200_000)
+        client = self.client()
+        client.ask("confirm.select", {})
+        sequence = {"x-warren-producer-sequence": Value("l", 1)}
+        for name, more, arguments in (
+                ("x-deduplication-header", {}, {"x-message-deduplication": Value("t", True)}),
+                ("x-warren-producer-id", sequence, {}),
+                ("x-warren-producer-id", sequence, {"x-queue-type": Value("S", "stream")})):
+            client.ask("queue.declare", {"queue": name, "durable": True, "arguments": arguments})
+            numbers = itertools.count()
+
+            def is_refused(name=name, more=more, numbers=numbers):
+                for number in itertools.islice(numbers, 50):
+                    client.publish("", name, b"", headers={name: Value("S", f"{number:0255}"), **more})
+                    if client.next(TIMEOUT).name == "basic.nack":
+                        return True
+                return False
+            await_that(is_refused, "the ids reach the quota")
+            client.ask("queue.delete", {"queue": name})
+            await_that(lambda: self.used("max-stored-bytes") == 0, "the ids are gone")
+
+    def test_an_import_keeps_the_quotas_that_it_does_not_name(self):
+        self.limit("max-stored-bytes", QUOTA)
+        self.limit("max-queues", 5)
+        self.node.api("POST", "/definitions", {"parameters": [
+            {"vhost": self.vhost, "component": "vhost-limits", "name": "limits", "value": {"max-connections": 9}}]})
+        self.assertEqual([row["value"] for row in self.node.api("GET", f"/vhost-limits/{self.vhost}")[1]],
+                         [{"max-connections": 9, "max-stored-bytes": QUOTA}])
+
     def test_memory_refuses_new_clients_but_no_deletion(self):
         client, consumer = self.client(), self.client()
         consumer.ask("basic.consume", {"queue": "q"})
@@ -294,6 +325,9 @@ class DeadLetterQuotasTest(QuotaCase):
             self.node.api("PUT", f"/policies/%2F/{queue}", {"pattern": queue, "definition": {"expires": milliseconds}})
         await_that(lambda: len(self.node.api("GET", "/queues")[1]) < 4, "a queue expires")
         self.limit("max-stored-bytes", -1)
+        self.node.stop()
+        self.node.start()
+        client = self.client()
         await_that(lambda: client.take_all("q"), "the dead letter arrives", 2 * TIMEOUT)
 
 
