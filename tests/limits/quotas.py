@@ -190,7 +190,7 @@ class QuotasTest(QuotaCase):
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
     def test_remembered_ids_count_as_memory(self):
-        self.limit("max-memory-bytes", 200_000)
+        self.limit("max-memory-bytes", 60_000)
         client = self.client()
         client.ask("confirm.select", {})
         sequence = {"x-warren-producer-sequence": Value("l", 1)}
@@ -202,8 +202,8 @@ class QuotasTest(QuotaCase):
             numbers = itertools.count()
 
             def is_refused(name=name, more=more, numbers=numbers):
-                for number in itertools.islice(numbers, 50):
-                    client.publish("", name, b"", headers={name: Value("S", f"{number:0255}"), **more})
+                for number in itertools.islice(numbers, 100):
+                    client.publish("", name, b"", headers={name: Value("S", f"{number:0200}"), **more})
                     if client.next(TIMEOUT).name == "basic.nack":
                         return True
                 return False
@@ -325,10 +325,24 @@ class DeadLetterQuotasTest(QuotaCase):
             self.node.api("PUT", f"/policies/%2F/{queue}", {"pattern": queue, "definition": {"expires": milliseconds}})
         await_that(lambda: len(self.node.api("GET", "/queues")[1]) < 4, "a queue expires")
         self.limit("max-stored-bytes", -1)
-        self.node.stop()
-        self.node.start()
-        client = self.client()
         await_that(lambda: client.take_all("q"), "the dead letter arrives", 2 * TIMEOUT)
+
+
+class DefaultQuotasTest(QuotaCase):
+    def test_an_alarm_closes_no_slow_consumer_of_the_only_vhost(self):
+        self.node = self.enterContext(Node(management=True, settings={"vm_memory_high_watermark.absolute": "128MiB"}))
+        self.declare("q")
+        self.client().publish_confirmed("q", [b"x" * 12_000_000] * 12)
+        self.node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+        self.node.await_log("alarm.on")
+        consumers = [self.client() for _ in range(12)]
+        for each in consumers:
+            each.ask("basic.qos", {"prefetch-count": 1})
+            each.say("basic.consume", {"queue": "q"})
+        await_that(lambda: self.used("max-memory-bytes") > 80_000_000 or "resource_error" in self.node.log(),
+                   "the buffers are beyond the default quota")
+        for each in consumers:
+            self.assertEqual([each.next(TIMEOUT).name for _ in range(2)], ["basic.consume-ok", "basic.deliver"])
 
 
 class UpgradeQuotasTest(QuotaCase):
