@@ -95,10 +95,13 @@ void ShardBroker::OnUnused(GroupId group) {
 void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr) return;
-  // Dead letters may wait for a quota, or for their next attempt after it was removed.
+  // Dead letters may wait for a quota, or for their next attempts after it was removed. A node that
+  // has just started does not know of a removed quota.
+  constexpr absl::Duration kAttemptsAfterStart = absl::Minutes(10);
   const auto quota = shared_->quotas.Find(queue->vhost);
-  if (quota != nullptr && quota->has_limited_publishers() && HasDeadLetters(shard_->Find(group)))
-    return;
+  const bool may_wait = (quota != nullptr && quota->has_limited_publishers()) ||
+                        shard_->Now() - serves_since_ < kAttemptsAfterStart;
+  if (may_wait && HasDeadLetters(shard_->Find(group))) return;
   const auto topology = topology_->Current();
   // Its consumers may be in the other cluster.
   if (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group))) {
@@ -123,6 +126,7 @@ void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
 
 void ShardBroker::BeginDeadLetters() {
   serves_ = true;
+  serves_since_ = shard_->Now();
   FollowSite();
   StartQuotas();
   if (shared_->catalog->shard() == number_) {

@@ -26,9 +26,7 @@ void VhostQuota::SetLimits(const cluster::VhostLimits& limits) {
              limits.max_declaration_rate, limits.max_stored_bytes, limits.max_memory_bytes};
   limits_publishers_ = LimitOf(Quota::kMessageRate) || LimitOf(Quota::kByteRate) ||
                        LimitOf(Quota::kStoredBytes) || LimitOf(Quota::kMemoryBytes);
-  // A negative value shows, also after a restart, that there may have been a quota.
-  if (limits_publishers() || limits.max_stored_bytes || limits.max_memory_bytes)
-    has_limited_publishers_ = true;
+  if (limits_publishers()) has_limited_publishers_ = true;
   if (before == limits_) return;
   // All waiting requests take new turns, so the debts of their old ones must go.
   ++rates_version_;
