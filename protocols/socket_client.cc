@@ -5,7 +5,6 @@
 
 #include "amqp/sasl.h"
 #include "broker/clients/client_channel.h"
-#include "broker/topology/topology.h"
 
 namespace warren::broker {
 
@@ -44,11 +43,6 @@ void SocketClient::OnBuffersChanged(size_t bytes) {
 void SocketClient::AbortIfOverQuota() {
   if (is_aborted_ || buffers_.bytes() == 0 || peer().local_port == 0) return;
   if (!buffers_.IsFarBeyondMemory()) return;
-  // The default protects other vhosts. Without any, it would only lose deliveries.
-  const auto topology = platform().topology();
-  const VhostView* const view = topology->FindVhost(quota()->vhost());
-  if (topology->vhost_count() == 1 && view != nullptr && !view->record().limits.max_memory_bytes)
-    return;
   is_aborted_ = true;
   platform().registry->OnConnectionError(
       *this,

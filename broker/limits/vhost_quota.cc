@@ -224,11 +224,10 @@ bool VhostQuota::IsFarBeyondMemory() const {
   bool has_news = false;  // Buffers can fill the whole quota between two periodic reports.
   {
     const absl::MutexLock lock(&mutex_);
-    if (HasDefaultMemory() && !context_.has_memory_alarm) return false;
+    if (HasDefaultMemory()) return false;
     memory = GetMemory();
     if (!memory.limit) return false;
-    has_news =
-        !HasDefaultMemory() && Own().memory_bytes > reported_.memory_bytes + *memory.limit / 32;
+    has_news = Own().memory_bytes > reported_.memory_bytes + *memory.limit / 32;
   }
   if (has_news && context_.nodes > 1 && context_.report_soon) context_.report_soon(vhost_);
   return memory.used > kToleratedBytes && memory.used - memory.used / 11 > *memory.limit;  // 110 %

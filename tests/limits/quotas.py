@@ -329,9 +329,10 @@ class DeadLetterQuotasTest(QuotaCase):
 
 
 class DefaultQuotasTest(QuotaCase):
-    def test_an_alarm_closes_no_slow_consumer_of_the_only_vhost(self):
+    def test_an_alarm_closes_no_slow_consumer_without_a_quota(self):
         self.node = self.enterContext(Node(management=True, settings={"vm_memory_high_watermark.absolute": "128MiB"}))
         self.declare("q")
+        self.node.ctl("add_vhost", "other")
         self.client().publish_confirmed("q", [b"x" * 12_000_000] * 12)
         self.node.ctl("set_vm_memory_high_watermark", "absolute", "1")
         self.node.await_log("alarm.on")
