@@ -23,11 +23,6 @@ constexpr uint64_t kFreedBytesMin = 64 << 10;  // The group then checks whether 
 constexpr absl::Duration kReportAllEvery = absl::Milliseconds(900);  // Each Tick(); notes get lost.
 constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
 
-// The key of a queue's second charge, for the ids that it remembers after its messages are gone.
-replication::GroupId IdsOf(replication::GroupId group) {
-  return replication::GroupId(~group.value());
-}
-
 // For a queue, assumes the longest ids. The first few are free, so that an empty vhost shows 0.
 uint64_t MemoryOfIds(const replication::Group& group, const QueueMachineType& type,
                      const queue::Counts& counts) {
@@ -80,7 +75,6 @@ void QuotaMeter::MeasureChanged(base::MonotonicTime now) {
         queue == nullptr ? nullptr : platform_.quotas->Find(queue->vhost);
     if (quota == nullptr) {
       measured_.erase(group);
-      measured_.erase(IdsOf(group));
     } else if (!measures_all && !quota->limits_publishers()) {
       without_quota_.insert(group);
     } else if (!Measure(*queue, std::move(quota), now)) {
@@ -107,19 +101,15 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
   // With a quota, followers search too, so that they free the space of dead entries.
   if (type == nullptr || (!counts_here && !quota->limits_publishers())) {
     measured_.erase(queue.group);
-    measured_.erase(IdsOf(queue.group));
     return true;
   }
   const queue::Counts counts = type->counts(*group->machine());
-  if (const uint64_t ids =
-          counts_here && quota->limits_publishers() ? MemoryOfIds(*group, *type, counts) : 0;
-      ids > 0) {
-    measured_[IdsOf(queue.group)].charge =
-        QuotaCharge(quota, VhostQuota::Gauge::kStoredInMemory, ids);
-  } else {
-    measured_.erase(IdsOf(queue.group));
-  }
+  const uint64_t ids =
+      counts_here && quota->limits_publishers() ? MemoryOfIds(*group, *type, counts) : 0;
   Measured& measured = measured_[queue.group];
+  if (measured.ids.quota() != quota.get())
+    measured.ids = QuotaCharge(quota, VhostQuota::Gauge::kStoredInMemory);
+  measured.ids.Set(ids);
   uint64_t bytes = counts.total_bytes() + counts.delayed_bytes;  // Of a queue: only the bodies.
   bool is_exact = true;
   if (group->kind() == replication::GroupKind::kQueue) {
@@ -143,7 +133,7 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
   if (measured.charge.quota() != quota.get() || measured.charge.gauge() != gauge)
     measured.charge = QuotaCharge(std::move(quota), gauge);
   measured.charge.Set(counts_here ? bytes : 0);
-  if (bytes == 0) measured_.erase(queue.group);
+  if (bytes == 0 && ids == 0) measured_.erase(queue.group);
   return is_exact;
 }
 

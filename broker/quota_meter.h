@@ -47,6 +47,7 @@ class QuotaMeter {
  private:
   struct Measured {
     QuotaCharge charge;
+    QuotaCharge ids;  // That the queue remembers after its messages are gone.
     std::optional<base::MonotonicTime> searched_at;  // For its live entries.
     uint64_t entries = 0;                            // At that time.
   };
