@@ -5,6 +5,7 @@
 #include <boost/json/string.hpp>
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,6 +34,8 @@ constexpr char kLivePath[] = "/api/live";
 constexpr size_t kStreamsMax = 200;
 constexpr size_t kWatchesMax = 16;        // In one stream.
 constexpr size_t kRunningOfUserMax = 32;  // Requests, so that other users get their turn.
+constexpr size_t kDeliveredBytesMax = 64
+                                      << 20;  // Of one response. Further streams get the next one.
 constexpr absl::Duration kLoginCheckInterval = absl::Seconds(2);
 constexpr int64_t kWatchSecondsMax = 3600;
 // If nothing was sent for this time, the server sends a comment. This prevents proxies from closing
@@ -106,7 +109,7 @@ net::HttpResponse CheckWatches(const Context&, const Request& request) {
                                  " seconds, and be given 1 to ", kWatchesMax, " times"));
 }
 
-// A client that waits for events.
+// A client that waits for events. Compressing can take seconds, so each has its own lock.
 class LiveStream {
  public:
   LiveStream(std::string user, std::unique_ptr<net::HttpBodyStream> body, bool compresses,
@@ -116,18 +119,32 @@ class LiveStream {
   }
 
   void Send(const std::string& text, base::MonotonicTime now) {
-    if (body_ == nullptr) return;
-    last_sent_ = now;
-    if (!body_->Write(gzip_ == nullptr ? text : gzip_->Add(text))) End();
+    const std::lock_guard lock(mutex_);
+    Write(text, now);
   }
-  void End() { body_.reset(); }
-  // Writing an empty part sends nothing, but fails if the client has disconnected.
-  bool IsOver() const { return body_ == nullptr || !body_->Write(""); }
-  base::MonotonicTime last_sent() const { return last_sent_; }
+  void End() {
+    const std::lock_guard lock(mutex_);
+    body_.reset();
+  }
+  // Returns false if the stream is over. Does not wait for a thread that sends.
+  bool KeepAlive(base::MonotonicTime now) {
+    const std::unique_lock lock(mutex_, std::try_to_lock);
+    if (!lock.owns_lock()) return true;
+    if (now - last_sent_ >= kKeepAliveInterval) Write(":\n\n", now);
+    // Writing an empty part sends nothing, but fails if the client has disconnected.
+    return body_ != nullptr && body_->Write("");
+  }
   const std::string& user() const { return user_; }
 
  private:
+  void Write(const std::string& text, base::MonotonicTime now) {
+    if (body_ == nullptr) return;
+    last_sent_ = now;
+    if (!body_->Write(gzip_ == nullptr ? text : gzip_->Add(text))) body_.reset();
+  }
+
   const std::string user_;
+  std::mutex mutex_;
   std::unique_ptr<net::HttpBodyStream> body_;  // Null: the stream has ended.
   std::unique_ptr<GzipStream> gzip_;           // Null: the client does not accept gzip.
   base::MonotonicTime last_sent_;
@@ -183,17 +200,14 @@ class LiveUpdates::Hub {
   std::vector<std::pair<std::string, net::HttpRequest>> TakeDue() {
     const base::MonotonicTime now = clock_.Now();
     const absl::MutexLock lock(&mutex_);
-    for (const auto& stream : streams_) {
-      if (now - stream->last_sent() >= kKeepAliveInterval) stream->Send(":\n\n", now);
-    }
-    std::erase_if(streams_, [](const auto& stream) { return stream->IsOver(); });
+    std::erase_if(streams_, [now](const auto& stream) { return !stream->KeepAlive(now); });
     std::map<std::string, size_t> running;                 // By user.
     std::multimap<base::MonotonicTime, std::string> keys;  // Of due requests, the oldest first.
     for (auto next = requests_.begin(); next != requests_.end();) {
       const auto at = next++;
       WatchedRequest& watched = at->second;
       std::erase_if(watched.listeners,
-                    [](const auto& listener) { return listener.stream->IsOver(); });
+                    [now](const auto& listener) { return !listener.stream->KeepAlive(now); });
       if (watched.is_running) {
         ++running[watched.user];
       } else if (watched.listeners.empty()) {
@@ -219,18 +233,17 @@ class LiveUpdates::Hub {
     const std::string missing = MissingNodesOf(response);
     const size_t hash = absl::HashOf(response.status, missing, line);
     const bool is_login_refused = response.headers.Has("www-authenticate");
-    const absl::MutexLock lock(&mutex_);
-    const auto found = requests_.find(key);
-    if (found == requests_.end()) return;
-    found->second.is_running = false;
-    for (WatchedRequest::Listener& listener : found->second.listeners) {
-      if (!listener.watch && response.status == 401) listener.stream->End();
-      if (!listener.watch || std::exchange(listener.last, hash) == hash) continue;
-      listener.stream->Send(absl::StrCat("data: {\"watch\":", *listener.watch, ",\"status\":",
-                                         response.status, missing, ",\"body\":", line, "}\n\n"),
-                            now);
-      if (is_login_refused) listener.stream->End();
+    for (const WatchedRequest::Listener& listener : TakeListeners(key, hash, line.size())) {
+      if (listener.watch) {
+        listener.stream->Send(absl::StrCat("data: {\"watch\":", *listener.watch, ",\"status\":",
+                                           response.status, missing, ",\"body\":", line, "}\n\n"),
+                              now);
+      }
+      if (listener.watch ? is_login_refused : response.status == 401) listener.stream->End();
     }
+    const absl::MutexLock lock(&mutex_);
+    if (const auto found = requests_.find(key); found != requests_.end())
+      found->second.is_running = false;
   }
 
   void Close() {
@@ -242,6 +255,22 @@ class LiveUpdates::Hub {
   }
 
  private:
+  // Returns the listeners that get this answer. They are the last ones for the next.
+  std::vector<WatchedRequest::Listener> TakeListeners(const std::string& key, size_t hash,
+                                                      size_t bytes) {
+    std::vector<WatchedRequest::Listener> taken;
+    const absl::MutexLock lock(&mutex_);
+    const auto found = requests_.find(key);
+    if (found == requests_.end()) return taken;
+    std::vector<WatchedRequest::Listener>& listeners = found->second.listeners;
+    auto next = listeners.begin();
+    for (; next != listeners.end() && taken.size() * bytes < kDeliveredBytesMax; ++next) {
+      if (!next->watch || std::exchange(next->last, hash) != hash) taken.push_back(*next);
+    }
+    std::rotate(listeners.begin(), next, listeners.end());
+    return taken;
+  }
+
   // Adds the newest stream to the listeners of a request.
   void Listen(const Watch& watch, std::optional<size_t> number, const net::HttpRequest& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {

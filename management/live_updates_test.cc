@@ -122,6 +122,17 @@ TEST_F(LiveUpdatesTest, StreamsOfOneUserShareTheirRequests) {
   EXPECT_EQ(first->parts.size(), 1u);
 }
 
+TEST_F(LiveUpdatesTest, ManyStreamsTakeTurnsForALargeResponse) {
+  std::vector<std::shared_ptr<Received>> clients;
+  for (int i = 0; i < 5; ++i) clients.push_back(Open("watch=5:/api/bindings"));
+  api_.response = JsonText(200, std::string(size_t{17} << 20, '1'));
+  Pass(5);
+  EXPECT_EQ(clients[3]->parts.size(), 1u);
+  EXPECT_EQ(clients[4]->parts.size(), 0u);
+  Pass(5);
+  for (const auto& client : clients) EXPECT_EQ(client->parts.size(), 1u);
+}
+
 TEST_F(LiveUpdatesTest, RequestsEndWhenTheirClientHasDisconnected) {
   const auto client = Open("watch=5:/api/overview");
   client->is_connected = false;
