@@ -41,6 +41,15 @@ Exchange RecordOf(const DeclareExchange& declare) {
   return exchange;
 }
 
+// A merge refuses nothing. Without an operator's quota, kOverlayMax is the only limit.
+Outcome ApplyWithinSetQuota(Catalog& view, const Command& command, std::vector<Change>* changes) {
+  const std::string* const name = ChargedVhost(command);
+  const VhostContent* const vhost = name == nullptr ? nullptr : view.state().FindVhost(*name);
+  return vhost != nullptr && vhost->vhost->limits.max_definition_bytes
+             ? view.ApplyWithinQuota(command, 0, changes)
+             : view.Apply(command, changes);
+}
+
 }  // namespace
 
 amqp::ReplyError OverlayCatalog::NeedsMajority() {
@@ -246,7 +255,7 @@ Outcome OverlayCatalog::Do(const DeclareQueue& command, std::vector<Change>* cha
   own.declare.members = {self_};
   own.declare.group = ProvisionalGroup(self_, queues_made_);
   std::vector<Change> made;
-  Outcome outcome = view_->Apply(own.declare, &made);
+  Outcome outcome = ApplyWithinSetQuota(*view_, own.declare, &made);
   if (outcome.error) return outcome;
   if (outcome.queue->traits().is_always_replicated) {
     view_.reset();
@@ -266,7 +275,7 @@ Outcome OverlayCatalog::Do(const DeclareExchange& command, std::vector<Change>* 
   if (size() >= kOverlayMax)
     return Refused(
         "this node has reached the limit for definitions without a majority of the cluster");
-  Outcome outcome = view_->Apply(command, changes);
+  Outcome outcome = ApplyWithinSetQuota(*view_, command, changes);
   if (!outcome.error) exchanges_.emplace(Name(command.vhost, command.name), command);
   return outcome;
 }
@@ -276,7 +285,7 @@ Outcome OverlayCatalog::Do(const AddBinding& command, std::vector<Change>* chang
     return Refused(
         "this node has reached the limit for definitions without a majority of the cluster");
   const size_t told = changes->size();
-  Outcome outcome = view_->Apply(command, changes);
+  Outcome outcome = ApplyWithinSetQuota(*view_, command, changes);
   for (size_t i = told; i < changes->size(); ++i) {
     const auto* const added = std::get_if<BindingAdded>(&(*changes)[i]);
     if (added == nullptr) continue;

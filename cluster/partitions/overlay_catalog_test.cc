@@ -9,6 +9,7 @@
 #include "cluster/catalog/state_of.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/partitions/adoption.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -99,6 +100,18 @@ class OverlayCatalogTest : public ::testing::Test {
   OverlayCatalog own_{NodeId(7)};
   Follower seen_;
 };
+
+TEST_F(OverlayCatalogTest, AQuotaForDefinitionsHoldsWithoutAMajority) {
+  ClusterSettings settings = cluster_.state().settings();
+  settings.protocol = replication::kProtocolTenants;
+  ASSERT_TRUE(Agree(SetClusterSettings{settings}).ok());
+  SetVhostLimits set{.vhost = "/", .limits = {}};
+  set.limits.max_definition_bytes = 12'000;
+  ASSERT_TRUE(Agree(set).ok());
+  EXPECT_TRUE(Define(QueueOf("first")).ok());
+  EXPECT_FALSE(Define(QueueOf("second")).ok());
+  EXPECT_EQ(own_.size(), 1u);
+}
 
 TEST_F(OverlayCatalogTest, ProvisionalQueuesExistOnlyOnThisNode) {
   const Outcome outcome = Define(QueueOf("orders"));
