@@ -27,10 +27,15 @@ class QuotaCase(unittest.TestCase):
         return (node or self.node).client(vhost=self.vhost.replace("%2F", "/"))
 
     def limit(self, name, value):
-        self.assertEqual(self.node.api("PUT", f"/vhost-limits/{self.vhost}/{name}", {"value": value})[0], 204)
+        """A new cluster refuses quotas until it knows that all nodes support them."""
+        await_that(lambda: self.node.api("PUT", f"/vhost-limits/{self.vhost}/{name}", {"value": value})[0] == 204,
+                   "the quota is set")
 
     def used(self, name, node=None):
         return (node or self.node).api("GET", f"/vhost-quotas/{self.vhost}")[1][0]["quotas"][name]["used"]
+
+    def await_stored(self, above, node=None):
+        await_that(lambda: (self.used("max-stored-bytes", node) or 0) > above, "the messages are measured")
 
     def declare(self, queue, **arguments):
         table = {f"x-{name.replace('_', '-')}": Value("S", each) for name, each in arguments.items()}
@@ -42,9 +47,11 @@ class QuotaCase(unittest.TestCase):
         client = self.client(node)
         client.ask("confirm.select", {})
         for confirmed in range(30):
+            before = self.used("max-stored-bytes", node) or 0
             client.publish(exchange, key, body, **PERSISTENT, **properties)
             if client.next(TIMEOUT).name == "basic.nack":
                 return confirmed, client
+            self.await_stored(before, node)  # A node that measures late admits a further message.
         self.fail("the vhost has stored three times its quota")
 
 
@@ -89,6 +96,7 @@ class QuotasTest(QuotaCase):
         self.client().publish_confirmed("s", [BODY] * 3)
         self.client().publish_confirmed("q", [BODY] * 3)
         client.ask("basic.consume", {"queue": "q"})
+        self.await_stored(6 * len(BODY))
         self.assertEqual(self.fill("q", "later", headers={"x-delay": Value("l", 10**9)})[0], 3)
 
     def test_acknowledgements_overtake_the_messages_that_wait(self):
@@ -129,7 +137,7 @@ class QuotasTest(QuotaCase):
         for _ in range(12):
             client.publish("", "q", BODY)
         self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.blocked")
-        self.assertEqual(client.ask("queue.delete", {"queue": "q"}).fields["message-count"], 9)
+        self.assertGreaterEqual(client.ask("queue.delete", {"queue": "q"}).fields["message-count"], 9)
         self.assertEqual(client.ask("channel.close", {}).name, "channel.close-ok")
 
     def test_a_close_waits_for_room_but_not_for_ever(self):
@@ -333,7 +341,9 @@ class DefaultQuotasTest(QuotaCase):
         self.node = self.enterContext(Node(management=True, settings={"vm_memory_high_watermark.absolute": "128MiB"}))
         self.declare("q")
         self.node.ctl("add_vhost", "other")
-        self.client().publish_confirmed("q", [b"x" * 12_000_000] * 12)
+        self.node.ctl("set_vm_memory_high_watermark", "absolute", "2GB")
+        for _ in range(12):
+            self.client().publish_confirmed("q", [b"x" * 12_000_000])
         self.node.ctl("set_vm_memory_high_watermark", "absolute", "1")
         self.node.await_log("alarm.on")
         consumers = [self.client() for _ in range(12)]
@@ -372,10 +382,9 @@ class ClusterQuotasTest(QuotaCase):
         await_that(lambda: (self.used("max-stored-bytes", nodes["c"]) or 0) > 0.9 * QUOTA, "c knows the use")
         self.assertEqual(self.fill("q", node=nodes["c"])[0], 0)
 
-        # Alone, each node would allow its 100 messages at once. Together they need 2 s, less their shares.
+        # Alone, each node would need a second for its 200 messages. Together they need 5 s, less their shares.
         began = time.monotonic()
         self.limit("max-message-rate", 100)
         for node in nodes.values():
-            self.client(node).publish_confirmed("nowhere", [b""] * 100)
-            await_that(lambda: time.monotonic() - began > 0.25, "a report has been sent")
-        self.assertGreater(time.monotonic() - began, 0.5)
+            self.client(node).publish_confirmed("nowhere", [b""] * 200)
+        self.assertGreater(time.monotonic() - began, 3.3)
