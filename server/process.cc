@@ -59,11 +59,15 @@ void TuneAllocator() {
 void FreeMemoryReleaser::Check() {
   constexpr std::clock_t kQuietCpuTimeMax = CLOCKS_PER_SEC / 20;
   constexpr uint64_t kGrowthMin = uint64_t{8} << 20;
+  constexpr uint64_t kBusyGrowthMin = uint64_t{64} << 20;
   const std::clock_t before = std::exchange(cpu_time_, std::clock());
-  if (cpu_time_ - before > kQuietCpuTimeMax) return;
+  const bool is_busy = cpu_time_ - before > kQuietCpuTimeMax;
   const uint64_t resident = resident_bytes_();
   resident_min_ = std::min(resident_min_, resident);
-  if (resident - resident_min_ < std::max(kGrowthMin, resident_min_ / 8)) return;
+  // One tenant can keep a node busy for ever.
+  const uint64_t growth_min = is_busy ? std::max(kBusyGrowthMin, resident_min_ / 4)
+                                      : std::max(kGrowthMin, resident_min_ / 8);
+  if (resident - resident_min_ < growth_min) return;
   malloc_trim(0);
   resident_min_ = resident_bytes_();
 }

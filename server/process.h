@@ -32,8 +32,8 @@ absl::Status ContinueAs(const std::string& user, const std::string& directory);
 void RaiseDescriptorLimit();
 
 // After a burst of traffic, malloc keeps the freed buffers, often 50 MiB. This class returns them
-// to the operating system. That blocks allocations for a moment, so it waits until the process is
-// quiet, and does nothing unless the process has grown.
+// to the operating system. That blocks allocations for a moment, so it does nothing unless the
+// process has grown, and a busy process must have grown much more.
 class FreeMemoryReleaser {
  public:
   static constexpr absl::Duration kInterval = absl::Milliseconds(500);
