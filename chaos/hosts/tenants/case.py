@@ -56,6 +56,7 @@ class _Run:
         self.routes = RouteAttack(read_routes(self.nodes[0]))
         self.peaks = collections.Counter()  # In per cent, since the start or the restart.
         self.before_restart = None  # The peaks.
+        self.peaked_during = {}  # By whether it was before the restart, and by the name of the peak.
         self.idle_memory = {}  # By node.
 
     def put(self, path, body):
@@ -76,7 +77,9 @@ class _Run:
         self.put(f"/permissions/{VHOST}/{hostile.USER}", _EVERYTHING)
 
     def note(self, name, amount, limit):
-        self.peaks[name] = max(self.peaks[name], _percent(amount, limit))
+        if _percent(amount, limit) > self.peaks[name]:
+            self.peaks[name] = _percent(amount, limit)
+            self.peaked_during[self.before_restart is None, name] = self.quiet.during
 
     def measure(self):
         for node in self.nodes:
@@ -165,7 +168,9 @@ class _Run:
         for prefix, peaks in (("hostile", self.before_restart), ("restarted", self.peaks)):
             for name, parts in (("disk", (_STORED, "files")), ("memory", (_MEMORY, _DEFINITIONS, "process"))):
                 figure(f"{prefix}.{name}_percent", AtMost(_PERCENT_MAX), max(peaks[part] for part in parts),
-                       "The hostile vhost's highest use of its quotas.", [f"{part}: {peaks[part]} %" for part in parts])
+                       "The hostile vhost's highest use of its quotas.",
+                       [f"{part}: {peaks[part]} % during {self.peaked_during.get((prefix == 'hostile', part))}"
+                        for part in parts])
         figure("unreclaimed.disk_percent", None, (self.peaks | self.before_restart)["all files"], "")
         none("quotas.unreached", self.unreached(), f"Quotas of which the attacks have used less than {_PERCENT_MIN} %.")
         none("routes.untried", self.routes.untried(), "Routes of the HTTP API that were not attacked.")
