@@ -78,8 +78,8 @@ class Declarer {
   void AwaitRate(uint64_t objects, Refusal checked, base::Callback<void(Refusal)> then);
   template <typename Fn>  // Returns a function for AccessCache::WhenDecided() that does that.
   auto AfterRate(uint64_t objects, Fn then) {
-    return [this, objects, then = std::move(then)](Refusal checked) mutable {
-      AwaitRate(objects, std::move(checked), std::move(then));
+    return [this, objects, then = std::move(then)](const Refusal& checked) mutable {
+      AwaitRate(objects, checked, std::move(then));
     };
   }
   void FindReplyQueue(const std::string& name, ResultFn<QueueDeclared> done) const;
