@@ -1,6 +1,7 @@
 #include "management/request_pools.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -11,6 +12,10 @@
 namespace warren::management {
 namespace {
 
+// LiveUpdates and the server's limit for connections bound these requests. A refusal would be sent
+// to the streams of a watch under Entrance::mutex, and could wait for their compression.
+constexpr size_t kRoomWithWatches = SIZE_MAX / 2;
+
 // In the order of Lane. One user gets half of the threads outside the reserve, and half of the room
 // to wait.
 constexpr std::array<net::BlockingHttpHandler::Limits, kLanes> kPoolLimits = {{
@@ -18,8 +23,8 @@ constexpr std::array<net::BlockingHttpHandler::Limits, kLanes> kPoolLimits = {{
     {.running_max = 40, .reserve = 8, .waiting_max = 512},  // Terraform makes 10 changes at a time.
     {.running_max = 8, .reserve = 2, .waiting_max = 512},
     {.running_max = 12, .reserve = 4, .waiting_max = 512},
-    {.running_max = 6, .reserve = 2, .waiting_max = 512},
-    {.running_max = 2, .reserve = 0, .waiting_max = 512},
+    {.running_max = 6, .reserve = 2, .waiting_max = kRoomWithWatches},
+    {.running_max = 2, .reserve = 0, .waiting_max = kRoomWithWatches},
 }};
 
 }  // namespace

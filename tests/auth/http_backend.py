@@ -1,11 +1,13 @@
 """The HTTP backend, and with it the parts that all backends share: chain, cache, diagnosis and owners of links."""
 
+import base64
 import concurrent.futures
 import http.server
 import os
 import pathlib
 import re
 import signal
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -18,7 +20,7 @@ from tests.harness import certificates, http_client, programs, runner
 from tests.harness.amqp.player import Mismatch
 from tests.harness.amqp.wire import Value
 from tests.harness.definitions import ADMIN, permissions
-from tests.harness.waiting import await_that
+from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
 
 PASSWORD = "canary &=+%/ password"
@@ -242,6 +244,26 @@ class ChainTest(BackendCase):
         for _ in range(5):
             self.assertEqual(self.node.api("GET", "/whoami", login=("ann", PASSWORD))[0], 200)
         self.assertEqual(len(held), 1)
+
+    def send_requests(self, count, path, user):
+        """Returns the sockets, without waiting for the responses."""
+        login = base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()
+        address = "127.0.0.1", self.node.management_port
+        sockets = [self.enterContext(socket.create_connection(address, TIMEOUT)) for _ in range(count)]
+        for each in sockets:
+            each.sendall(f"GET /api{path} HTTP/1.1\r\nHost: x\r\nAuthorization: Basic {login}\r\n\r\n".encode())
+        return sockets
+
+    def test_the_pool_of_large_lists_refuses_no_request_because_it_has_watches(self):
+        self.hold_requests_of_a_large_tenant("GET", "/consumers/%2F")
+        sockets = self.send_requests(130, "/consumers", "eve")
+        await_that(lambda: len(self.web.asked("/user")) > 130, "the first logins are checked")
+        sockets += self.send_requests(140, "/consumers", "eve")
+        await_that(lambda: len(self.web.asked("/user")) > 270, "all logins are checked")
+        self.assertEqual(self.node.api("GET", "/whoami", login=("ann", PASSWORD))[0], 200)
+        for each in sockets:
+            each.setblocking(False)
+            self.assertRaises(BlockingIOError, each.recv, 1)
 
     def test_the_status_403_revokes_a_permission(self):
         self.start()
