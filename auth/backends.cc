@@ -107,7 +107,7 @@ broker::AuthChains Backends::Chains(const broker::TopologyFn& topology) {
   guard(Kind::kOauth, oauth_);
   if (ldap_ != nullptr) guarded_[Kind::kLdap]->SetPlaces(ldap_places_);
   // A token that waits for a provider's keys occupies nothing that other tokens need.
-  if (oauth_ != nullptr) guarded_[Kind::kOauth]->SetPlaces(SIZE_MAX / 2);
+  if (oauth_ != nullptr) guarded_[Kind::kOauth]->SetPlaces(SIZE_MAX / 4);
   if (settings_.Uses(Kind::kCache)) {
     cache_ = std::make_shared<CacheBackend>(BackendOf(settings_.cached, Cache::kBypass), &settings_,
                                             &clock_);

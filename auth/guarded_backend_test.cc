@@ -134,9 +134,16 @@ TEST_F(GuardedBackendTest, PendingLoginsAreLimitedPerAddressAndNode) {
   EXPECT_EQ(guard_->counters().pending, 3u);
 }
 
+TEST_F(GuardedBackendTest, AnAddressExceedsItsLimitOnlyInABurst) {
+  settings_.pending_logins_per_address_max = 2;
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(LogIn(*guard_)->HasCome());
+  clock_.Advance(settings_.timeout / 10);
+  EXPECT_THAT(LogIn(*guard_)->Await().why_not, HasSubstr("pending_logins_per_address_max"));
+}
+
 TEST_F(GuardedBackendTest, InventedCredentialsDoNotDelayKnownOnesFromTheSameAddress) {
   settings_.pending_logins_per_address_max = settings_.pending_logins_max = 10;
-  guard_->SetPlaces(4);
+  guard_->SetPlaces(2);
   ConnectedUser();
   for (int i = 0; i < 20; ++i) LogIn(*guard_, "10.0.0.1", "guess");
   EXPECT_EQ(server_->logins.size(), 2u);

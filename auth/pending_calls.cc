@@ -14,11 +14,11 @@ namespace warren::auth {
 
 void PendingCalls::SetPlaces(size_t places) {
   constexpr size_t kWaitingChecksMax = 32'768;
-  const Queue::Limits limits{
-      .running_max = places, .reserve = places / 8, .waiting_max = kWaitingChecksMax};
   const std::lock_guard lock(mutex_);
-  logins_.set_limits(limits);
-  checks_.set_limits(limits);
+  // All clients may have the address of one proxy, so one share gets nearly `places` logins.
+  logins_.set_limits({.running_max = 2 * places, .reserve = places / 4});
+  checks_.set_limits(
+      {.running_max = places, .reserve = places / 8, .waiting_max = kWaitingChecksMax});
 }
 
 absl::Status PendingCalls::CheckRoom(const Call& call) const {
@@ -37,6 +37,10 @@ absl::Status PendingCalls::CheckRoom(const Call& call) const {
   }
   const size_t own = logins_.SizeOf(call.share);
   if (own < settings_.pending_logins_per_address_max) return absl::OkStatus();
+  // Clients reconnect all at once. A longer queue at all times would only hold logins whose clients
+  // have given up.
+  const bool is_burst = clock_.Now() - calls_.begin()->second.began < settings_.timeout / 10;
+  if (is_burst && logins_.size() < settings_.pending_logins_max / 2) return absl::OkStatus();
   return too_many(
       own, " logins from this address are waiting; see warren.auth.pending_logins_per_address_max");
 }

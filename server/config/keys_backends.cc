@@ -55,9 +55,10 @@ void AddChainKeys(Keys* keys) {
                              "Maximum number of logins that wait for one backend. Further logins "
                              "continue with the next backend."},
                             place(&auth::Settings::pending_logins_max), {.min = 1}));
-  keys->push_back(NumberKey({"warren.auth.pending_logins_per_address_max", kBackends,
-                             "The same for the logins from one address."},
-                            place(&auth::Settings::pending_logins_per_address_max), {.min = 1}));
+  keys->push_back(NumberKey(
+      {"warren.auth.pending_logins_per_address_max", kBackends,
+       "The same for one address, once a call has waited for a tenth of warren.auth.timeout."},
+      place(&auth::Settings::pending_logins_per_address_max), {.min = 1}));
   keys->push_back(DurationKey(
       {"warren.auth.refresh_interval", kBackends,
        "How often an LDAP or HTTP server is asked again for the permissions of connected clients."},

@@ -265,6 +265,15 @@ class ChainTest(BackendCase):
             each.setblocking(False)
             self.assertRaises(BlockingIOError, each.recv, 1)
 
+    def test_a_burst_of_logins_from_one_address_waits_for_the_server(self):
+        self.start({"auth_http.request_timeout": 600_000, "warren.auth.timeout": 600_000,
+                    "warren.auth.pending_logins_per_address_max": 10})
+        self.web.running.clear()
+        sockets = self.send_requests(100, "/whoami", "ann")
+        await_that(lambda: len(self.web.asked("/user")) > 60, "the server gets most logins at once")
+        self.web.running.set()
+        self.assertEqual({each.recv(12) for each in sockets}, {b"HTTP/1.1 200"})
+
     def test_the_status_403_revokes_a_permission(self):
         self.start()
         client = self.node.client(**ANN)
