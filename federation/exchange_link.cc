@@ -24,6 +24,8 @@ using amqp::client::Reply;
 constexpr absl::Duration kTick = absl::Seconds(1);
 // After a node has failed, the upstream server keeps the consumer of its link for about this time.
 constexpr absl::Duration kOldConsumerMax = absl::Seconds(20);
+// A server may still execute the command of a closed connection. Warren's limit is 30 s.
+constexpr absl::Duration kLateCommandMax = absl::Minutes(2);
 constexpr size_t kRepeatedBindingsMax = 500;  // Per check.
 
 bool IsError(const absl::Status& status, amqp::ReplyCode code) {
@@ -111,22 +113,21 @@ void ExchangeLink::Retire() {
       }));
 }
 
-// If a set-up was interrupted, both exchanges exist, and either one may be the one that works. So
-// neither is deleted before the other has all bindings.
+// If a set-up was interrupted, both exchanges exist, and either one may be the one that works. The
+// server may also be about to delete either one. So the link uses B, and keeps A for a while.
 void ExchangeLink::ChooseSuffix() {
   is_bound_ = false;
-  bound_.clear();
   channels_->ProbeExchange(ExchangeName('A'), [this](bool has_a) {
-    suffix_ = has_a ? 'B' : 'A';
-    if (!has_a) return DeclareExchange();
-    channels_->ProbeExchange(ExchangeName('B'), [this](bool has_b) {
-      if (!has_b) return DeclareExchange();
-      Bind([this] { ChooseSuffix(); });  // The second round removes outdated bindings of B.
+    channels_->ProbeExchange(ExchangeName('B'), [this, has_a](bool has_b) {
+      suffix_ = has_a ? 'B' : 'A';
+      if (!has_a || !has_b) return DeclareExchange(has_a || has_b ? Other::kDelete : Other::kLeave);
+      cleanup_at_ = run_->Now() + kLateCommandMax;
+      Bind(Other::kLeave, [this] { FinishSetUp(); });
     });
   });
 }
 
-void ExchangeLink::DeclareExchange() {
+void ExchangeLink::DeclareExchange(Other other) {
   ExchangeSpec spec(ExchangeName(suffix_), "x-federation-upstream");
   spec.internal = true;
   spec.auto_delete = true;
@@ -138,8 +139,8 @@ void ExchangeLink::DeclareExchange() {
     spec.arguments.Set("x-downstream-name", data_->cluster);
     spec.arguments.Set("x-downstream-vhost", data_->vhost);
   }
-  channels_->commands().DeclareExchange(spec, [this](const absl::StatusOr<Reply>& reply) {
-    if (reply.ok()) return Bind([this] { FinishSetUp(); });
+  channels_->commands().DeclareExchange(spec, [this, other](const absl::StatusOr<Reply>& reply) {
+    if (reply.ok()) return Bind(other, [this] { FinishSetUp(); });
     if (IsError(reply.status(), amqp::ReplyCode::kCommandInvalid) ||
         IsError(reply.status(), amqp::ReplyCode::kPreconditionFailed)) {
       features_->lacks_exchange_type = true;  // The next attempt declares a fanout.
@@ -150,17 +151,17 @@ void ExchangeLink::DeclareExchange() {
   });
 }
 
-// Binds the chosen exchange, and then deletes the other one.
-void ExchangeLink::Bind(LinkChannels::Next next) {
-  amqp::client::Channel& commands = channels_->commands();
-  BindQueue();
+void ExchangeLink::Bind(Other other, LinkChannels::Next next) {
   is_bound_ = true;
+  bound_.clear();
+  BindQueue(nullptr);
   UpdateBindings();
-  const char old = suffix_ == 'A' ? 'B' : 'A';
-  commands.DeleteExchange(ExchangeName(old), {},
-                          channels_->OrFail(absl::StrCat("cannot delete the internal exchange '",
-                                                         ExchangeName(old), "'"),
-                                            std::move(next)));
+  if (other == Other::kLeave) return BindQueue(std::move(next));  // Its reply is the last one.
+  const std::string old = ExchangeName(suffix_ == 'A' ? 'B' : 'A');
+  channels_->commands().DeleteExchange(
+      old, {},
+      channels_->OrFail(absl::StrCat("cannot delete the internal exchange '", old, "'"),
+                        std::move(next)));
 }
 
 void ExchangeLink::FinishSetUp() {
@@ -170,10 +171,11 @@ void ExchangeLink::FinishSetUp() {
 
 // ---- Bindings -----------------------------------------------------------------------------------
 
-void ExchangeLink::BindQueue() {
+void ExchangeLink::BindQueue(LinkChannels::Next next) {
   channels_->commands().Bind(
       BindingSpec(ExchangeName(suffix_), queue_, ""),
-      channels_->OrFail(absl::StrCat("cannot bind the upstream queue '", queue_, "'")));
+      channels_->OrFail(absl::StrCat("cannot bind the upstream queue '", queue_, "'"),
+                        std::move(next)));
 }
 
 void ExchangeLink::SendBinding(const UpstreamBinding& binding) {
@@ -244,6 +246,11 @@ void ExchangeLink::OnWake() {
   } else if (!shared_since_) {
     shared_since_ = run_->Now();
   }
+  if (!is_checking_ && cleanup_at_ && run_->Now() >= *cleanup_at_) {
+    cleanup_at_.reset();
+    // The second round removes the outdated bindings of B. Its end starts this timer again.
+    return Bind(Other::kDelete, [this] { ChooseSuffix(); });
+  }
   if (!is_checking_) RestoreBindings();
   if (!is_checking_ && transfer_->IsRebindDue()) CheckUpstream();
   run_->WakeAt(run_->Now() + kTick);
@@ -268,7 +275,7 @@ void ExchangeLink::RestoreBindings() {
   if (lost.empty() && !is_queue_unbound) return;
   run_->log().Warning("link.binding_removed", {{"exchange", upstream().object}});
   CheckUpstream();
-  if (is_queue_unbound) BindQueue();
+  if (is_queue_unbound) BindQueue(nullptr);
   for (const UpstreamBinding& binding : lost) SendBinding(binding);
 }
 

@@ -61,13 +61,17 @@ class ExchangeLink final : public links::LinkLogic {
   const Upstream& upstream() const { return data_->upstream; }
   std::string ExchangeName(char suffix) const { return UpstreamExchangeName(queue_, suffix); }
 
+  // What happens to the internal exchange with the other suffix. It is deleted only if it exists:
+  // a deletion that is executed late would hit the exchange of a later set-up.
+  enum class Other : uint8_t { kLeave, kDelete };
+
   // The steps of the set-up, in this order.
   void DeclareUpstreamExchange();
   void DeclareQueue();
   void StartTransfer();
   void ChooseSuffix();
-  void DeclareExchange();
-  void Bind(LinkChannels::Next next);
+  void DeclareExchange(Other other);
+  void Bind(Other other, LinkChannels::Next next);
   void FinishSetUp();
 
   amqp::Table QueueArguments() const;
@@ -75,7 +79,7 @@ class ExchangeLink final : public links::LinkLogic {
   void SendBinding(const UpstreamBinding& binding);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
   void Retire();
-  void BindQueue();
+  void BindQueue(LinkChannels::Next next);
   void RestoreBindings();
   void CheckUpstream();
   void RepeatBindings();
@@ -97,6 +101,7 @@ class ExchangeLink final : public links::LinkLogic {
   UpstreamBinding last_repeated_;
   bool is_checking_ = false;                         // CheckUpstream() waits for an answer.
   std::optional<base::MonotonicTime> shared_since_;  // The upstream queue has another consumer.
+  std::optional<base::MonotonicTime> cleanup_at_;    // Until then, both internal exchanges stay.
   std::string properties_;                           // Of the message that is being forwarded.
 };
 

@@ -163,9 +163,32 @@ TEST_F(InterruptedSetUpTest, TheNextSetUpRemovesOutdatedBindings) {
   west_.Bind("x", "q", "new");
   west_.client->Call<amqp::QueueUnbindOk>(
       1, amqp::QueueUnbind{.queue = "q", .exchange = "x", .routing_key = "old"});
-  ASSERT_TRUE(west_.LinkExchange(&east_, "x", {}).run->is_running);
+  const auto& link = west_.LinkExchange(&east_, "x", {});
+  ASSERT_TRUE(link.run->is_running);
+  TestCluster::Pass({&east_, &west_}, absl::Minutes(3));
   ASSERT_THAT(east_.BindingsFrom("x"), SizeIs(1));
   EXPECT_EQ(east_.BindingsFrom("x").front()->key, "new");
+  EXPECT_FALSE(HasExchange("federation: x -> west B"));
+  Publish("new");
+  EXPECT_EQ(west_.server.Ready("q"), 1u);
+}
+
+// The interrupted set-up has bound both exchanges, and its deletion of one of them is on its way.
+class LateDeletionTest : public InterruptedSetUpTest,
+                         public ::testing::WithParamInterface<const char*> {};
+INSTANTIATE_TEST_SUITE_P(Suffixes, LateDeletionTest, ::testing::Values("A", "B"));
+
+TEST_P(LateDeletionTest, LosesNoMessage) {
+  const std::string a = "federation: x -> west A";
+  east_.Bind(a, "federation: x -> west", "#");
+  east_.client->Call<amqp::ExchangeBindOk>(
+      1, amqp::ExchangeBind{.destination = a, .source = "x", .routing_key = "old"});
+  ASSERT_TRUE(west_.LinkExchange(&east_, "x", {}).run->is_running);
+  TestCluster::Pass({&east_, &west_}, absl::Seconds(30));
+  const std::string late = std::string("federation: x -> west ") + GetParam();
+  east_.client->Call<amqp::ExchangeDeleteOk>(1, amqp::ExchangeDelete{.exchange = late});
+  Publish("old");
+  EXPECT_EQ(east_.server.Ready("federation: x -> west") + west_.server.Ready("q"), 1u);
 }
 
 TEST_F(ExchangeLinkTest, EachMessageArrivesOnceWhateverFails) {
