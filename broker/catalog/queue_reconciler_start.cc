@@ -190,6 +190,14 @@ void QueueReconciler::CollectLeaderless() {
 // A member that missed the creation of a group gets its replica from the leader. But the group may
 // need this member to elect a leader, because another member has lost its log and cannot vote.
 void QueueReconciler::CreateMissingReplicas(std::vector<GroupId> groups) {
+  // The reverse: a late message can create a replica of a deleted queue on a node without a log.
+  for (const GroupId group : groups) {
+    if (group < cluster::kFirstQueueGroup || queues_.FindRecord(group) != nullptr ||
+        group >= platform_.catalog->catalog()->state().next_group())
+      continue;
+    platform_.node->Post(platform_.node->ShardOfGroup(group),
+                         [group](Shard& shard) { shard.DeleteEmptyReplica(group); });
+  }
   const auto may_create = [this](GroupId group) {
     const QueuePointer* const queue = queues_.FindRecord(group);
     return queue != nullptr && !(*queue)->has_moved && (*queue)->members.size() > 1 &&
