@@ -126,9 +126,11 @@ void SetAsideCopies::Tick() {
   absl::btree_set<cluster::GroupId> incomplete;
   for (const cluster::Shared<cluster::Queue>& copy : cluster::SetAsideIn(context_.state())) {
     const cluster::SetAside& record = *copy->set_aside;
-    if (record.messages || examined_.size() >= kExaminedMax ||
-        !HasReachableMajority(*copy, *context_.shard))
+    if (examined_.size() >= kExaminedMax || !HasReachableMajority(*copy, *context_.shard)) continue;
+    if (record.messages) {
+      CompareWithTaken(copy);
       continue;
+    }
     if (cut && incomplete.empty())
       incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());
     const bool waits = record.HasSuccessor() && HasSameSource(record) &&
@@ -141,6 +143,28 @@ void SetAsideCopies::Tick() {
       Examine(work);
     });
   }
+}
+
+// The source may have got messages back since the comparison. Only the record of a take-over shows
+// that, and this site forgets it when it becomes a standby again.
+void SetAsideCopies::CompareWithTaken(const cluster::Shared<cluster::Queue>& copy) {
+  const cluster::Site& site = context_.site();
+  const cluster::GroupId id = copy->group;
+  if (site.taken.empty() || site.origin != copy->set_aside->origin || !copy->set_aside->shared ||
+      compared_with_taken_.contains(id) || !examined_.insert(id).second)
+    return;
+  const auto done = [this, id](const absl::StatusOr<ReturnResult>& result) {
+    examined_.erase(id);
+    if (result.ok()) compared_with_taken_.insert(id);
+  };
+  const auto work = std::make_shared<Work>(Work{copy, {}, done});
+  Call(work, *copy, {.wants_histories = true}, [this, work](standby::CopyAnswer old) {
+    work->old = std::move(old);
+    const cluster::SetAside& record = work->record();
+    const auto taken = SharedWithTaken(context_.site(), record.source, work->old.history);
+    if (taken > raft::Index(1)) work->shared = SharedIn(work->old, taken);
+    work->shared > record.shared ? Record(work) : work->done(ReturnResult());
+  });
 }
 
 void SetAsideCopies::Examine(const WorkPointer& work) {
@@ -192,7 +216,7 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
       return work->done(absl::FailedPreconditionError(
           "it is an unfinished first copy; to read it, first upgrade all nodes of this site"));
     }
-    work->shared = work->IsAllLacking() ? raft::Index() : record.shared;
+    work->shared = !record.shared && work->IsAllLacking() ? raft::Index() : record.shared;
     if (!work->shared && (record.messages || !record.IsComparable() || !HasSameSource(record)))
       return BeginReturn(work);
     CompareWithSource(work);

@@ -52,6 +52,7 @@ class SetAsideCopies {
   bool CanCount(const standby::CopyAnswer& copy) const;
   void Call(const WorkPointer& work, const cluster::Queue& copy, const standby::CopyCall& call,
             AnswerFn then);
+  void CompareWithTaken(const cluster::Shared<cluster::Queue>& copy);
   void Examine(const WorkPointer& work);
   void Record(const WorkPointer& work);
   void CompareWithSource(const WorkPointer& work);
@@ -65,6 +66,7 @@ class SetAsideCopies {
   const SiteContext& context_;
   const AskSiteFn ask_active_site_;
   absl::btree_set<cluster::GroupId> examined_;  // At the moment.
+  absl::btree_set<cluster::GroupId> compared_with_taken_;
   Lifetime lifetime_;
 };
 
