@@ -18,7 +18,6 @@
 #include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
-#include "proto/standby_admin.grpc.pb.h"
 
 namespace warren::cli {
 namespace {
@@ -112,7 +111,6 @@ uint64_t MillisecondsSince1970() {
 // means that this cluster may have lost nodes, with their queues and counts.
 struct NodeHistory {
   std::string last_loss;  // Changes when a node is removed or replaced, and with each promotion.
-  // A site that is no longer paired forgets its promotions, but it has other members.
   std::vector<std::string> members;
 
   bool HasChangedSince(const json::value& record) const {
@@ -122,16 +120,17 @@ struct NodeHistory {
 };
 
 absl::StatusOr<NodeHistory> ReadNodeHistory(Node& node) {
-  api::ClusterStatus cluster;
+  api::ClusterStatus status;
   WARREN_RETURN_IF_ERROR(
-      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &cluster));
-  api::StandbyStatus site;
-  WARREN_RETURN_IF_ERROR(
-      node.Ask(&api::StandbyAdmin::Stub::GetStandby, api::StandbyRequest(), &site));
+      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &status));
   NodeHistory history;
-  history.last_loss =
-      absl::StrCat(cluster.last_removed(), "/", std::max<uint64_t>(site.epoch(), 1));
-  for (const auto& member : cluster.members()) history.members.push_back(member.id());
+  history.last_loss = absl::StrCat(status.last_removed(), "/");
+  const auto add = [&history](const api::GlobalParameter& row) {
+    if (row.name() == "queue_history") history.last_loss += row.value().text();
+  };
+  WARREN_RETURN_IF_ERROR(node.Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
+                                   api::ListGlobalParametersRequest(), add));
+  for (const auto& member : status.members()) history.members.push_back(member.id());
   if (history.members.empty()) return absl::UnavailableError("the node has not joined a cluster");
   return history;
 }
@@ -152,8 +151,8 @@ absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRec
     sum.is_exact = false;
     migration.call().output().Warn(
         "the proof is not exact: a node of this cluster was removed or has lost its disk, or "
-        "another "
-        "site has taken over. Messages and counts that only the former nodes had are missing");
+        "another site has taken over. Messages and counts that only the former nodes had are "
+        "missing");
   }
   const auto is_older = [&](const auto& each) {
     return CountOf(each.second, "since").value_or(node_since) < node_since;

@@ -240,6 +240,20 @@ class WarrenTest(VanishingTest):
 
         self.assertIn("another site has taken over", self.migrate("abort").stderr)
 
+    def test_the_proof_is_not_exact_after_a_failover_and_the_way_back(self):
+        sites = self.enterContext(Sites())
+        east = self.new = sites.east.node
+        self.migrate("start")
+        sites.await_copy()
+        sites.failover()
+        sites.east.await_status(role="replaced")
+        await_that(lambda: east.attempt("standby", "rejoin", east.folder / "saved").returncode == 0, "east rejoins")
+        sites.await_copy()
+        sites.switchover()
+        east.ctl("standby", "stop")
+
+        self.assertIn("another site has taken over", self.migrate("abort").stderr)
+
     def test_abort_waits_for_the_merge_of_a_queue_from_a_partition(self):
         cluster = self.enterContext(Cluster(["a", "b", "c"], {"cluster_partition_handling": "ignore"}))
         self.new = cluster["a"]
