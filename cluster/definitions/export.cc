@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "cluster/access/password.h"
 #include "cluster/catalog/limits.h"
+#include "cluster/catalog/site.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
 #include "cluster/parameters/json_text.h"
@@ -292,7 +293,7 @@ void PutWholeCluster(const State& state, const ExportOptions& options, std::stri
   for (const auto& [name, parameter] : state.global_parameters()) {
     // As in RabbitMQ, the identifier stays with its cluster.
     if (name == kImportedDigest || name.starts_with("internal")) continue;
-    if (BelongsToMigration(name)) continue;
+    if (name == kHistoryParameter || BelongsToMigration(name)) continue;
     globals.Add(ToGlobal(name, ParseStoredJson(parameter->value_json)));
   }
   // RabbitMQ always has this parameter, so tools expect it.

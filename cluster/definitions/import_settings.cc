@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "cluster/catalog/site.h"
 #include "cluster/catalog/without_effect.h"
 #include "cluster/definitions/sections.h"
 #include "cluster/parameters/component.h"
@@ -98,6 +99,8 @@ void ReadGlobalParameter(ObjectReader& from, const ImportOptions& /*options*/, I
   GlobalParameter parameter;
   parameter.name = from.Required("name");
   parameter.value_json = ToJsonText(from.Find("value"));
+  // Earlier versions exported it. With an old value, links would drop new messages as duplicates.
+  if (parameter.name == kHistoryParameter) return;
   AddStep(from, PutGlobalParameter{std::move(parameter)}, import);
 }
 

@@ -119,6 +119,14 @@ TEST(ImportTest, ImportsACompleteFile) {
   EXPECT_EQ(state.global_parameters().at("cluster_name")->value_json, "\"c\"");
 }
 
+TEST(ImportTest, TheHistoryOfQueuesIsNotSetBack) {
+  const Import import = ParseDefinitions(
+      R"({"global_parameters": [{"name": "queue_history", "value": "before the recovery"}]})",
+      Options());
+  EXPECT_THAT(import.faults, IsEmpty());
+  EXPECT_THAT(import.batch.steps, IsEmpty());
+}
+
 TEST(ImportTest, ASecondImportHasNoEffect) {
   const Import import = ParseDefinitions(kWhole, Options());
   Catalog catalog;
