@@ -69,6 +69,8 @@ void RequestPools::Watches::Handle(net::HttpRequest request,
 }
 
 void RequestPools::Receive(const std::shared_ptr<Arrival>& arrival) {
+  // A full server must be able to replace connections whose logins wait.
+  arrival->replier->ChargeTo("address " + arrival->request.peer_address);
   if (arrival->request.body.size() > net::HttpScreen::kSmallBodyBytesMax) {
     // The server no longer counts the body of a client that has left, but its login may still wait.
     const std::lock_guard lock(entrance_->mutex);

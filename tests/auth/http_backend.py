@@ -274,6 +274,19 @@ class ChainTest(BackendCase):
         self.web.running.set()
         self.assertEqual({each.recv(12) for each in sockets}, {b"HTTP/1.1 200"})
 
+    def test_waiting_logins_do_not_displace_a_connection_before_its_request(self):
+        self.start({"auth_http.request_timeout": 600_000, "warren.auth.timeout": 600_000,
+                    "management.tcp.max_connections": 8})
+        self.web.running.clear()
+        slow = None
+        for number in range(12):
+            if number == 8:
+                slow = self.enterContext(socket.create_connection(("127.0.0.1", self.node.management_port), TIMEOUT))
+            self.send_requests(1, "/whoami", "eve")
+            await_that(lambda: len(self.web.asked("/user")) > number, "the login waits", every=0.01)
+        slow.sendall(b"GET /api/version HTTP/1.1\r\nHost: x\r\n\r\n")
+        self.assertEqual(slow.recv(12), b"HTTP/1.1 200")
+
     def test_the_status_403_revokes_a_permission(self):
         self.start()
         client = self.node.client(**ANN)
