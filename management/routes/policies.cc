@@ -114,6 +114,12 @@ cluster::Policy ReadPolicy(const Request& request, Body* body) {
   return policy;
 }
 
+bool HasDefinitionQuota(const Context& context, const std::string& name) {
+  const auto topology = context.broker.topology();
+  const broker::VhostView* const vhost = topology->FindVhost(name);
+  return vhost != nullptr && cluster::Enforced(vhost->record().limits.max_definition_bytes);
+}
+
 // `success`: the status of the response after a real change.
 HttpResponse ChangePolicies(const Context& context, const Request& request,
                             const cluster::Command& command, int success) {
@@ -131,7 +137,7 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
       notes = operations::NotesOnPolicy(context, put->policy);
   };
   const std::string& vhost = request.Argument("vhost");
-  if (request.IsAdministrator()) {
+  if (request.IsAdministrator() || !HasDefinitionQuota(context, vhost)) {
     change();
   } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change)) {
     return Refused(absl::UnavailableError("the request was cancelled; nothing was changed"));
