@@ -6,7 +6,7 @@
 #include <tuple>
 #include <vector>
 
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 
 #include "base/status_macros.h"
 #include "broker/client_id.h"
@@ -54,7 +54,13 @@ api::Connection ToRow(const broker::ConnectionRow& connection, const std::string
 
 bool SelectsUser(const std::string& name, const std::string& user, const std::string& identity) {
   if (name == user || broker::UserIdentity::Parse(name).ToText() == identity) return true;
-  return identity.starts_with("ldap:") && absl::EqualsIgnoreCase(name, user);
+  if (!identity.starts_with("ldap:")) return false;
+  // If the user's entry cannot be read, or has several names, `user` is the client's spelling.
+  const auto folded = [](std::string text) {
+    absl::RemoveExtraAsciiWhitespace(&text);
+    return absl::AsciiStrToLower(text);
+  };
+  return folded(name) == folded(user) || folded(name) == folded(identity);
 }
 
 namespace {

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/ascii.h"
+
 #include "broker/access/principal.h"
 #include "cluster/access/fingerprint.h"
 #include "fmt/format.h"
@@ -39,7 +41,10 @@ std::optional<uint64_t> LimitOfUser(const Topology& topology, const Principal& u
   const cluster::LimitValue own = stored(identity.NameInCatalog());
   if (own || identity.is_internal()) return cluster::Enforced(own);
   std::optional<uint64_t> lowest = cluster::Enforced(by_default.*which);
-  for (const std::string* const name : {&identity.name, &user.login_name()}) {
+  // An operator may not know how a directory spells the name.
+  const std::string usual =
+      identity.backend == "ldap" ? absl::AsciiStrToLower(identity.name) : identity.name;
+  for (const std::string* const name : {&identity.name, &user.login_name(), &usual}) {
     const std::optional<uint64_t> limit = cluster::Enforced(stored(*name));
     if (limit && (!lowest || *limit < *lowest)) lowest = limit;
   }

@@ -12,6 +12,7 @@ from tests.harness import runner, tokens
 from tests.harness.amqp.player import Mismatch
 from tests.harness.amqp.values import Value
 from tests.harness.definitions import permissions
+from tests.harness.slapd import BASE, PEOPLE, user
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 
@@ -162,6 +163,22 @@ class DirectoryTest(ldap_backend.LdapCase):
         self.node.ctl("set_user_limits", "ann", '{"max-connections": 1}')
         self.assertTrue(may_claim(self.client("Ann"), "Ann"))
         self.assertEqual([name for name in self.SPELLINGS if self.enters(name)], [])
+
+    def test_no_spelling_evades_an_operator_who_writes_lower_case(self):
+        self.start()
+        self.node.ctl("add_user", "cid", "")
+        self.node.ctl("set_user_limits", "cid", '{"max-connections": 1}')
+        self.slapd.add(user("Cid", PASSWORD))
+        client = self.client("CID")
+        self.assertFalse(self.enters("Cid"))
+        self.node.ctl("close_all_user_connections", "ldap:cid", "bye")
+        self.assertEqual(client.next(channel=0).name, "connection.close")
+
+    def test_spaces_evade_no_close_if_the_entry_cannot_be_read(self):
+        self.start(ldap(user_bind_pattern=f"uid=${{username}},{PEOPLE}", user_dn_pattern=f"uid=${{username}},ou=none,{BASE}"))
+        client = self.client(" Ann")
+        self.node.ctl("close_all_user_connections", "ann", "bye")
+        self.assertFalse(is_open(client))
 
     def test_ldap_keeps_the_plain_names_behind_another_external_backend(self):
         key = tokens.Key(self.enterContext(tempfile.TemporaryDirectory()), "ES256", "key")
