@@ -189,10 +189,10 @@ void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* list
     return;  // Most vhosts have no federation: avoids the loop over their queues.
   // Only for policies that have objects: the vhost's quota counts only their links.
   std::map<std::string, Selection> selections;
-  ParsedUpstreams parsed;
+  VhostSelection shared;
   const auto upstreams_of = [&](const std::string& name) -> const std::vector<SelectedUpstream>& {
     const auto [selection, is_new] = selections.try_emplace(name);
-    if (is_new) selection->second = SelectUpstreams(vhost, policies[name]->definition, &parsed);
+    if (is_new) selection->second = SelectUpstreams(vhost, policies[name]->definition, &shared);
     if (!selection->second.is_complete) listing->unreadable.insert(vhost.record().name);
     return selection->second.upstreams;
   };

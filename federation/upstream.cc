@@ -36,25 +36,26 @@ std::vector<UpstreamSetElement> UpstreamsWhere(const broker::VhostView& vhost, M
   return elements;
 }
 
-// Returns an error if this version cannot read the definition.
+// Returns an error if this version cannot read the definition, or if the budget is used up.
 absl::StatusOr<std::vector<UpstreamSetElement>> ElementsOf(const broker::VhostView& vhost,
-                                                           const amqp::Table& policy) {
+                                                           const amqp::Table& policy,
+                                                           cluster::PatternBudget* budget) {
   using Elements = std::vector<UpstreamSetElement>;
   if (const std::string* const name = TextOf(policy, kOne)) {
     return Elements{{.upstream = *name, .overrides = {}}};
   }
   if (const std::string* const text = TextOf(policy, kPattern)) {
+    constexpr uint64_t kStepsToCompileByte = 16;
+    const absl::Status too_slow = absl::ResourceExhaustedError("the patterns are too slow");
+    if (!budget->Spend(kStepsToCompileByte * text->size())) return too_slow;
     const auto pattern = cluster::Pattern::Compile(*text);
     if (!pattern.ok()) return pattern.status();
-    // The links of all vhosts wait for these comparisons, after each change of the definitions.
-    constexpr uint64_t kStepsWithQuota = 2000;
-    const bool has_quota =
-        cluster::Enforced(vhost.record().limits.max_definition_bytes).has_value();
-    return UpstreamsWhere(vhost, [&](const std::string& name) {
-      if (!has_quota) return (*pattern)->Matches(name);
-      cluster::PatternBudget budget(kStepsWithQuota);
-      return (*pattern)->Compare(name, &budget) == cluster::Pattern::Result::kMatch;
+    Elements elements = UpstreamsWhere(vhost, [&](const std::string& name) {
+      return budget->Spend(1) &&
+             (*pattern)->Compare(name, budget) == cluster::Pattern::Result::kMatch;
     });
+    if (budget->left() == 0) return too_slow;
+    return elements;
   }
   const std::string* const set = TextOf(policy, kSet);
   if (set == nullptr) return Elements();
@@ -123,15 +124,16 @@ bool NamesUpstreams(const amqp::Table& policy) {
 }
 
 Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy,
-                          ParsedUpstreams* parsed) {
+                          VhostSelection* shared) {
   Selection selection;
-  absl::StatusOr<std::vector<UpstreamSetElement>> elements = ElementsOf(vhost, policy);
+  absl::StatusOr<std::vector<UpstreamSetElement>> elements =
+      ElementsOf(vhost, policy, &shared->budget);
   if (!elements.ok()) return {.upstreams = {}, .is_complete = false};
   for (UpstreamSetElement& element : *elements) {
     const cluster::Parameter* const parameter =
         vhost.FindParameter(cluster::kUpstreamComponent, element.upstream);
     if (parameter == nullptr) continue;
-    const auto [known, is_new] = parsed->try_emplace(element.upstream);
+    const auto [known, is_new] = shared->parsed.try_emplace(element.upstream);
     if (is_new) known->second = cluster::ParseUpstream(*parameter);
     const absl::StatusOr<UpstreamKeys>& keys = known->second;
     if (!keys.ok()) {

@@ -15,6 +15,7 @@
 #include "amqp/table.h"
 #include "base/secret_list.h"
 #include "broker/topology/vhost_view.h"
+#include "cluster/catalog/pattern.h"
 #include "cluster/catalog/records.h"
 #include "cluster/parameters/upstream.h"
 
@@ -67,12 +68,17 @@ struct Selection {
   // set or a pattern.
   bool is_complete = true;
 };
-using ParsedUpstreams = std::map<std::string, absl::StatusOr<cluster::UpstreamKeys>>;  // By name.
+// What the selections of all policies of a vhost share.
+struct VhostSelection {
+  std::map<std::string, absl::StatusOr<cluster::UpstreamKeys>> parsed;  // By name.
+  // The links of all vhosts wait for the patterns, after each change of the definitions.
+  cluster::PatternBudget budget = cluster::PatternBudget::ForNames(0);
+};
 // Returns the upstreams that a policy selects. Leaves out upstreams that do not exist. An upstream
 // set can contain the same upstream several times, with different exchanges or queues. Parses JSON:
-// call it once per policy, not for each queue. Calls for the same vhost share `parsed`.
+// call it once per policy, not for each queue.
 Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy,
-                          ParsedUpstreams* parsed);
+                          VhostSelection* shared);
 
 // Returns the upstreams with the key all-queues. Policies never select these.
 std::vector<SelectedUpstream> UpstreamsOfAllQueues(const broker::VhostView& vhost);

@@ -180,14 +180,15 @@ class DefinitionBytesTest(TenantCase):
         self.assertIn(QUOTA, str(self.put(f"/exchanges/own/{'a' * 60}", {"type": "fanout"})))
         self.assertEqual(self.put(f"/exchanges/own/{'a' * 20}", {"type": "fanout"})[0], 201)
 
-    def test_a_quota_bounds_the_comparison_of_upstreams_with_a_pattern(self):
+    def test_the_comparison_of_upstreams_with_patterns_is_bounded(self):
         self.start()
-        await_that(lambda: self.node.api("PUT", f"/vhost-limits/own/{QUOTA}", {"value": 10**8})[0] < 300, "quotas work")
-        for name in ("aaaaaaaaaaa!", "fast!"):
+        for name in ("a" * 30 + "!", "fast!"):
             self.put(f"/parameters/federation-upstream/own/{name}", {"value": {"uri": "amqp://far", "paused": True}})
-        self.put("/policies/own/p", {"pattern": "^amq.direct$", "definition": {"federation-upstream-pattern": "^(?!x)(a+)+$|!"}})
-        links = await_that(lambda: self.node.api("GET", "/federation-links/own")[1], "a link is listed")
-        self.assertEqual([link["upstream"] for link in links], ["fast!"])
+        for exchange, definition in (("amq.direct", {"federation-upstream-pattern": "^(?!x)(a+)+$|!"}),
+                                     ("amq.topic", {"federation-upstream": "fast!"})):
+            self.put(f"/policies/own/{exchange}", {"pattern": exchange, "definition": definition})
+        await_that(lambda: [link.get("exchange") for link in self.node.api("GET", "/federation-links/own")[1]]
+                   == ["amq.topic"], "only the policy without a pattern has a link")
 
     def test_policymakers_cannot_fill_the_memory_with_global_parameters(self):
         self.start(SMALL_NODE)
