@@ -70,10 +70,12 @@ bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view na
 // A change of a policy compares all names with all patterns, and stops the catalog's shard on each
 // node meanwhile. A deletion cannot be refused, so new names are limited too. The n-th one gets
 // about 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
-// nullopt: the steps that each change of a policy has anyway, so only names need a check.
+// `quota_steps` is nullopt for the default.
 bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
-                      std::optional<uint64_t> steps) {
-  const auto* const put = steps ? std::get_if<PutPolicy>(&command) : nullptr;
+                      std::optional<uint64_t> quota_steps) {
+  constexpr uint64_t kDefaultSteps = 20'000'000;
+  const uint64_t steps = quota_steps.value_or(kDefaultSteps);
+  const auto* const put = std::get_if<PutPolicy>(&command);
   const auto* const queue = std::get_if<DeclareQueue>(&command);
   const auto* const exchange = DeclaredExchange(command);
   const std::string* added = nullptr;
@@ -90,15 +92,19 @@ bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
     const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
     constexpr size_t kNamesAhead = 1000;  // Otherwise the first names alone take several budgets.
     constexpr size_t kUsualSteps = 64;    // Some vhosts have a policy for each queue.
-    PatternBudget budget(steps ? *steps / (names + kNamesAhead)
-                               : PatternBudget::ForNames(names).left() / names +
-                                     kUsualSteps * patterns.size());
+    constexpr size_t kFewNames = 2000;
+    constexpr uint64_t kStepsOfFewNames = 20'000;
+    const uint64_t share = steps / (names + kNamesAhead);
+    const uint64_t usual =
+        PatternBudget::ForNames(names).left() / names + kUsualSteps * patterns.size();
+    const uint64_t most = names <= kFewNames ? kStepsOfFewNames : share;
+    PatternBudget budget(quota_steps ? share : std::min(most, usual));
     return CanCompare(patterns, *added, &budget);
   }
   const auto compiled = Pattern::Compile(put->policy.pattern);
   if (!compiled.ok()) return true;  // The command is refused for that.
   patterns.push_back(compiled->get());
-  PatternBudget budget(*steps);
+  PatternBudget budget(steps);
   const auto fits = [&](const auto& each) { return CanCompare(patterns, each.first, &budget); };
   return std::all_of(vhost.queues.begin(), vhost.queues.end(), fits) &&
          std::all_of(vhost.exchanges.begin(), vhost.exchanges.end(), fits);

@@ -138,6 +138,14 @@ class DefinitionBytesTest(TenantCase):
         self.assertEqual(len(self.node.api("GET", "/policies/own")[1]), len(names))
         self.assertEqual(self.put("/exchanges/own/orders.new", {"type": "direct"})[0], 201)
 
+    def test_the_default_bounds_the_steps_of_all_names_together(self):
+        self.start()
+        self.node.api("POST", "/definitions/own", {
+            "exchanges": [{"name": f"x{number}", "type": "direct", "durable": True} for number in range(9000)]})
+        self.put("/policies/own/p", {"pattern": "(?=a)a*?(?=b)", "definition": {"alternate-exchange": "x"}})
+        self.assertIn(QUOTA, str(self.put(f"/exchanges/own/{'a' * 47}", {"type": "fanout"})))
+        self.assertEqual(self.put(f"/exchanges/own/{'a' * 20}", {"type": "fanout"})[0], 201)
+
     def test_replicas_with_different_memory_agree(self):
         nodes = Cluster("ab", definitions=DEFINITIONS, management=True)
         nodes["a"].settings |= SMALL_NODE
