@@ -23,11 +23,14 @@ namespace warren::management {
 // Thread safety: any thread that may block.
 class PolicyTurns {
  public:
+  static constexpr absl::Duration kUsualTimeMax = absl::Milliseconds(50);
+  static constexpr absl::Duration kUsualTimeWithoutQuotaMax = absl::Seconds(1);
+
   explicit PolicyTurns(const base::Clock* clock) : clock_(*clock) {}
 
   // Waits for the vhost's turn, and calls `change`. Returns false if it is cancelled before that.
   bool Run(const std::string& vhost, absl::FunctionRef<bool()> is_cancelled,
-           absl::FunctionRef<void()> change) {
+           absl::FunctionRef<void()> change, absl::Duration usual_max = kUsualTimeMax) {
     while (!TryBegin(vhost)) {
       if (is_cancelled()) return false;
       absl::SleepFor(kRetryAfter);
@@ -35,7 +38,7 @@ class PolicyTurns {
     const base::MonotonicTime began = clock_.Now();
     change();
     const base::MonotonicTime now = clock_.Now();
-    const absl::Duration excess = std::max(now - began - kUsualTimeMax, absl::ZeroDuration());
+    const absl::Duration excess = std::max(now - began - usual_max, absl::ZeroDuration());
     const absl::MutexLock lock(&mutex_);
     busy_until_[vhost] = now + std::min(kPauseFactor * excess, kPauseMax);
     return true;
@@ -43,7 +46,6 @@ class PolicyTurns {
 
  private:
   static constexpr absl::Duration kRetryAfter = absl::Milliseconds(5);
-  static constexpr absl::Duration kUsualTimeMax = absl::Milliseconds(50);
   static constexpr absl::Duration kPauseMax = absl::Seconds(10);
   static constexpr int kPauseFactor = 8;
 

@@ -137,9 +137,12 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
       notes = operations::NotesOnPolicy(context, put->policy);
   };
   const std::string& vhost = request.Argument("vhost");
-  if (request.IsAdministrator() || !HasDefinitionQuota(context, vhost)) {
+  const bool has_quota = HasDefinitionQuota(context, vhost);
+  const absl::Duration usual_max =
+      has_quota ? PolicyTurns::kUsualTimeMax : PolicyTurns::kUsualTimeWithoutQuotaMax;
+  if (request.IsAdministrator() || (!has_quota && context.broker.topology()->vhost_count() == 1)) {
     change();
-  } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change)) {
+  } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change, usual_max)) {
     return Refused(absl::UnavailableError("the request was cancelled; nothing was changed"));
   }
   if (response.status >= 300) return response;
