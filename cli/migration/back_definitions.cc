@@ -201,6 +201,7 @@ class RabbitMqAdapter {
     const std::string component = TextOf(parameter, "component");
     const std::string subject = DescribeObject(component, parameter);
     json::value& value = EditField(parameter, "value");
+    if (component == "vhost-limits") return DropQuotas(TextOf(parameter, "vhost"), value);
     if (!IsLink(parameter)) return true;
     if (TextOf(value, "dest-protocol") == "http") {
       Lacks(subject, "shovels to web servers: it is not copied");
@@ -210,6 +211,21 @@ class RabbitMqAdapter {
       if (EraseKey(value, key)) Lacks(subject, key);
     }
     return true;
+  }
+
+  // RabbitMQ refuses an import with limits that it does not know. Returns whether a limit is left.
+  bool DropQuotas(const std::string& vhost, json::value& limits) {
+    json::object kept;
+    if (!limits.is_object()) return false;
+    for (const auto& limit : limits.get_object()) {
+      if (limit.key() == "max-connections" || limit.key() == "max-queues") {
+        kept.insert(limit);
+      } else if (!IsNegative(limit.value())) {
+        Lacks(absl::StrCat("vhost '", vhost, "'"), absl::StrCat("the quota ", limit.key_c_str()));
+      }
+    }
+    limits = kept;
+    return !kept.empty();
   }
 
   absl::Status CheckPlugins() {

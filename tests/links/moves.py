@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 
 from tests.harness import runner
 from tests.harness.amqp.wire import Value
@@ -216,6 +217,16 @@ class MoveTest(MigrationTest):
         self.assertEqual([each["name"] for each in self.api("GET", "exchanges") if "migration" in each["name"]], [])
         self.assert_cleaned_up()
 
+    def check_back_leaves_out_quotas(self):
+        self.new.ctl("set_vhost_limits", json.dumps({"max-queues": 900, "max-stored-bytes": 10**9, "max-byte-rate": -1}))
+        self.new.ctl("add_vhost", "team")
+        self.new.ctl("set_vhost_limits", "-p", "team", json.dumps({"max-message-rate": 5000}))
+
+        shown = self.migrate("back").stdout
+
+        self.assertEqual(re.findall(r"does not have the quota (\S+)", shown), ["max-stored-bytes", "max-message-rate"])
+        self.assertEqual(self.api("GET", "vhost-limits"), [{"vhost": "/", "value": {"max-queues": 900}}])
+
 
 class WarrenTest(MoveTest):
     def setUp(self):
@@ -360,6 +371,9 @@ class WarrenTest(MoveTest):
         after = {row["name"]: row for row in self.new.rows("list_policies")}
         self.assertEqual((set(after), after["many"], after["few"]["pattern"]), ({"many", "few"}, before["many"], "^(q)$"))
 
+    def test_back_leaves_out_quotas(self):
+        self.check_back_leaves_out_quotas()
+
     def test_finish_after_back_names_the_vhosts_that_it_has_not_moved(self):
         self.migrate("back")
         self.new.ctl("add_vhost", "since")
@@ -415,6 +429,11 @@ class RabbitMqTest(MoveTest):
 
     def test_back_copies_definitions_and_moves_messages_on_demand(self):
         self.check_back()
+
+    def test_back_leaves_out_quotas(self):
+        for path in ("vhosts/team", "vhost-limits/%2F/max-queues"):
+            self.addCleanup(self.old.api, "DELETE", f"/{path}")
+        self.check_back_leaves_out_quotas()
 
     def test_expiring_queues_keep_their_backlog(self):
         for path in ("policies/%2F/brief", "queues/%2F/classic", "queues/%2F/quorum"):
