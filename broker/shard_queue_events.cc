@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/queue_types.h"
+#include "broker/dead_letters/waiting_queue.h"
 #include "broker/shard_broker.h"
 #include "broker/sites/flow_source.h"
 #include "broker/topology/migrating_queue.h"
@@ -28,6 +29,14 @@ bool MayHaveMessages(replication::Group* group) {
 bool HasDeadLetters(replication::Group* group) {
   const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
   return type != nullptr && type->counts(*group->machine()).dead_letters > 0;
+}
+
+// Returns whether further dead letters may be on their way to the waiting queue.
+bool HasSource(const Topology& topology, const cluster::Queue& waiting) {
+  const VhostView* const vhost = topology.FindVhost(waiting.vhost);
+  const QueuePointer* const source =
+      vhost == nullptr ? nullptr : vhost->FindQueue(SourceOfLettersIn(waiting).name);
+  return source != nullptr && TakesLettersOf(waiting, **source);
 }
 
 bool ReachesMajority(const Shard& shard) {
@@ -95,14 +104,10 @@ void ShardBroker::OnUnused(GroupId group) {
 void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr) return;
-  // Dead letters may wait for a quota, or for their next attempts after it was removed. A node that
-  // has just started does not know of a removed quota.
-  constexpr absl::Duration kAttemptsAfterStart = absl::Minutes(10);
-  const auto quota = shared_->quotas.Find(queue->vhost);
-  const bool may_wait = (quota != nullptr && quota->has_limited_publishers()) ||
-                        shard_->Now() - serves_since_ < kAttemptsAfterStart;
-  if (may_wait && HasDeadLetters(shard_->Find(group))) return;
   const auto topology = topology_->Current();
+  if (IsWaitingQueue(*queue) &&
+      (HasDeadLetters(shard_->Find(group)) || HasSource(*topology, *queue)))
+    return;
   // Its consumers may be in the other cluster.
   if (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group))) {
     shard_->Ask(group, queue->members, queue::Touch{}, kTouchTimeout,
@@ -126,7 +131,6 @@ void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
 
 void ShardBroker::BeginDeadLetters() {
   serves_ = true;
-  serves_since_ = shard_->Now();
   FollowSite();
   StartQuotas();
   if (shared_->catalog->shard() == number_) {
@@ -153,9 +157,10 @@ void ShardBroker::BeginDeadLetters() {
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
        .logger = logger_,
        .quotas = &shared_->quotas,
+       .directory = directory_.get(),
        .try_reserve =
-           [this](const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft) {
-             return quota_meter_->TryReserve(queue, demand, overdraft);
+           [this](const cluster::Queue& queue, StoreDemand demand) {
+             return quota_meter_->TryReserve(queue, demand, Overdraft::kDeadLetters);
            }});
 }
 

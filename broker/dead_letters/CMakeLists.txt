@@ -1,9 +1,10 @@
 warren_library(
   NAME broker_dead_letters
-  SOURCES dead_letter_publisher.cc death_headers.cc
+  SOURCES dead_letter_publisher.cc death_headers.cc waiting_queue.cc
   DEPS
     warren::amqp warren::base warren::base_logging warren::broker_limits warren::broker_message warren::broker_ports
-    warren::publishing warren::queue warren::topology absl::any_invocable absl::flat_hash_map)
+    warren::publishing warren::queue warren::routing warren::topology absl::any_invocable
+    absl::flat_hash_map)
 
 warren_test(
   NAME broker_dead_letters_tests

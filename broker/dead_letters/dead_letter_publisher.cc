@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 #include "amqp/properties.h"
+#include "broker/dead_letters/waiting_queue.h"
 
 namespace warren::broker {
 namespace {
@@ -156,13 +158,13 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
     return true;
   }
   const auto queue = platform_.find_queue(letter.group);
-  // A queue with at-most-once keeps only the letters that were put back.
+  // A queue with at-most-once keeps only the letters that wait for a quota.
   const bool confirm = is_kept && (queue == nullptr || queue->config.dead_letter ==
                                                            queue::DeadLetterStrategy::kAtLeastOnce);
   const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue, confirm);
   if (routed == Routed::kAwaitsRestore) return false;
   if (routed == Routed::kAwaitsQuota) {
-    PutBack(letter, queue);
+    PutAside(letter, queue);
     return true;
   }
   if (is_kept && !confirm) Answer(letter.group, letter.dead.letter.key, true);
@@ -215,9 +217,11 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
     return Routed::kNowhere;
   }
   for (RoutedMessage& copy : routed.copies) {
-    // The copy of a standby gets the dead letter from the active site.
+    // The copy of a standby gets the dead letter from the active site. A cycle through a waiting
+    // queue would not be detected, because x-death names its source.
     const auto is_skipped = [&](const QueuePointer* target) {
       return dead.deaths.IsCycle((*target)->name, letter.dead.letter.reason) ||
+             IsWaitingQueue(**target) ||
              ((*target)->copy_of && topology->site().role == cluster::SiteRole::kStandby);
     };
     copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_skipped),
@@ -253,36 +257,77 @@ bool DeadLetterPublisher::ReserveCopies(const Letter& letter, const cluster::Que
   // A chain of queues could make a small message a thousand times as large, by its x-death.
   const bool only_moves =
       routed.queue_count() == 1 && (target->is_on_disk() || !source.is_on_disk());
-  if (only_moves && !quota->IsFarBeyondRoom(demand)) return true;
-  if (!source.owner && !source.auto_delete)
-    return !only_moves && platform_.try_reserve(*target, demand, Overdraft::kDeadLetters);
-  if (platform_.try_reserve(*target, demand, Overdraft::kUrgentDeadLetters)) return true;
-  platform_.logger.Warning("dead_letter.at_risk",
-                           {{"queue", source.name}, {"vhost", source.vhost}});
-  return false;
+  return only_moves ? !quota->IsFarBeyondRoom(demand) : platform_.try_reserve(*target, demand);
 }
 
 // The wait has no limit, so the letter must not be in memory only.
-void DeadLetterPublisher::PutBack(const Letter& letter, const QueuePointer& source) {
-  if (letter.dead.letter.confirm) return Answer(letter.group, letter.dead.letter.key, false);
+void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& source) {
+  const queue::DeadLetter& dead = letter.dead.letter;
+  const bool has_arrived = IsWaitingQueue(*source);
+  if (has_arrived && dead.confirm) return Answer(letter.group, dead.key, false);
   const auto stored = Message::Parse(letter.dead.content);  // Route() has checked it.
-  queue::NewMessage message;
-  message.size = static_cast<uint32_t>(stored->body().size());
-  message.persistent = stored->DecodeProperties().delivery_mode == amqp::kPersistent;
-  message.death = letter.dead.letter.reason;
-  Send(source, {.ticket = PublishTicket(++last_ticket_),
-                .message = std::move(message),
-                .content = base::BytesChain(letter.dead.content)});
+  Copy copy{.ticket = PublishTicket(++last_ticket_),
+            .message = {},
+            .content = base::BytesChain(letter.dead.content)};
+  copy.message.size = static_cast<uint32_t>(stored->body().size());
+  copy.message.persistent = stored->DecodeProperties().delivery_mode == amqp::kPersistent;
+  copy.message.death = dead.reason;
+  if (has_arrived) return Send(source, std::move(copy));
+  if (dead.confirm) {
+    unconfirmed_[++last_letter_] = {
+        .group = letter.group, .key = dead.key, .copies = 1, .is_counted = false};
+    letter_of_[last_ticket_] = last_letter_;
+  }
+  cluster::DeclareQueue declaration = WaitingQueueOf(*source);
+  const std::shared_ptr<const Topology> topology = platform_.topology();
+  const QueuePointer* const waiting =
+      topology->FindVhost(source->vhost)->FindQueue(declaration.name);
+  if (waiting != nullptr && !parked_.contains(letter.group))
+    return SendAside(source, waiting, std::move(copy));
+  held_bytes_ += copy.content.size();
+  std::vector<Copy>& parked = parked_[letter.group];
+  parked.push_back(std::move(copy));
+  if (parked.size() > 1) return;
+  platform_.directory->DeclareQueue(std::move(declaration),
+                                    [this, source](const DirectoryResult<QueueDeclared>& result) {
+                                      OnWaitingQueue(source, result);
+                                    });
+}
+
+void DeadLetterPublisher::OnWaitingQueue(const QueuePointer& source,
+                                         const DirectoryResult<QueueDeclared>& result) {
+  // The catalog may have the queue although its leader has not answered in time.
+  const std::shared_ptr<const Topology> topology = platform_.topology();
+  const VhostView* const vhost = topology->FindVhost(source->vhost);
+  const auto* const declared = std::get_if<QueueDeclared>(&result);
+  const QueuePointer* waiting = declared == nullptr ? nullptr : &declared->queue;
+  if (waiting == nullptr && vhost != nullptr)
+    waiting = vhost->FindQueue(WaitingQueueOf(*source).name);
+  auto parked = parked_.extract(source->group);
+  for (Copy& copy : parked.mapped()) {
+    held_bytes_ -= copy.content.size();
+    SendAside(source, waiting, std::move(copy));
+  }
+}
+
+void DeadLetterPublisher::SendAside(const QueuePointer& source, const QueuePointer* waiting,
+                                    Copy copy) {
+  if (waiting != nullptr && TakesLettersOf(**waiting, *source))
+    return Send(*waiting, std::move(copy));
+  platform_.logger.Warning("dead_letter.at_risk",
+                           {{"queue", source->name}, {"vhost", source->vhost}});
+  if (!Resolve(copy.ticket, /*confirmed=*/false)) Send(source, std::move(copy));
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,
                                    const Message& stored) const {
-  return Die({.queue = queue.name,
+  const LetterSource source = SourceOfLettersIn(queue);
+  return Die({.queue = source.name,
               .reason = letter.dead.letter.reason,
               .now = platform_.wall_now(),
               .exchange = stored.exchange(),
               .routing_key = stored.routing_key(),
-              .new_routing_key = queue.dead_letter.routing_key,
+              .new_routing_key = source.routing_key,
               .blind_keys = stored.BlindKeys(),
               .deaths_are_ours = stored.has_deaths()},
              stored.DecodeProperties());
@@ -352,7 +397,7 @@ bool DeadLetterPublisher::MovesProtected(PublishTicket first, PublishTicket last
     const auto letter = unconfirmed_.find(number->second);
     if (letter == unconfirmed_.end()) continue;
     const auto source = platform_.find_queue(letter->second.group);
-    if (source != nullptr && source->standby_mode == cluster::StandbyMode::kBoth) return true;
+    if (source != nullptr && SourceOfLettersIn(*source).is_protected) return true;
   }
   return false;
 }
@@ -372,7 +417,7 @@ bool DeadLetterPublisher::Resolve(PublishTicket ticket, bool confirmed) {
   Unconfirmed& each = found->second;
   each.failed = each.failed || !confirmed;
   if (--each.copies > 0) return true;
-  if (!each.failed) Count(each.reason, platform_.counters);
+  if (!each.failed && each.is_counted) Count(each.reason, platform_.counters);
   Answer(each.group, each.key, !each.failed);
   unconfirmed_.erase(found);
   return true;

@@ -19,6 +19,7 @@
 #include "broker/dead_letters/death_headers.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
+#include "broker/ports/directory.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/publishing/message_router.h"
@@ -48,8 +49,8 @@ namespace warren::broker {
 // its source queue stay in the log meanwhile.
 //
 // A dead letter needs room in its vhost for further copies, and for a move from disk to memory. Its
-// headers grow too. Without room, its source queue stores it and retries later, also with
-// at-most-once.
+// headers grow too. Without room, it moves to the waiting queue of its source, which retries later,
+// also with at-most-once; see waiting_queue.h.
 //
 // Stored queues, policies and messages may come from another version of Warren. Invalid data never
 // stops the process: the dead letter is published or dropped.
@@ -76,9 +77,10 @@ class DeadLetterPublisher final : public QueuePublisher {
     // Runs the task in a later turn of the shard.
     std::function<void(absl::AnyInvocable<void()>)> defer;
     base::Logger logger;
-    const VhostQuotas* quotas = nullptr;  // If it is null, `try_reserve` is not called.
+    const VhostQuotas* quotas = nullptr;  // If it is null, the next two are not used.
+    Directory* directory = nullptr;
     // Returns whether the vhost of the queue may store these further bytes there.
-    std::function<bool(const cluster::Queue&, StoreDemand, Overdraft)> try_reserve = nullptr;
+    std::function<bool(const cluster::Queue&, StoreDemand)> try_reserve = nullptr;
   };
   DeadLetterPublisher() = default;
   // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader
@@ -111,6 +113,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     queue::DeathReason reason = queue::DeathReason::kRejected;
     uint32_t copies = 0;  // Copies without an outcome.
     bool failed = false;
+    bool is_counted = true;  // False for a move to the waiting queue, which counts the letter.
   };
   struct Copy {
     PublishTicket ticket;
@@ -134,7 +137,10 @@ class DeadLetterPublisher final : public QueuePublisher {
   Routed Route(const Letter& letter, const cluster::Queue& queue, bool confirm);
   bool ReserveCopies(const Letter& letter, const cluster::Queue& source,
                      const RoutingResult& routed) const;
-  void PutBack(const Letter& letter, const QueuePointer& source);
+  void PutAside(const Letter& letter, const QueuePointer& source);
+  // `waiting` is null if the source has no suitable waiting queue.
+  void SendAside(const QueuePointer& source, const QueuePointer* waiting, Copy copy);
+  void OnWaitingQueue(const QueuePointer& source, const DirectoryResult<QueueDeclared>& result);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed, bool confirm);
   void Send(const QueuePointer& target, Copy copy);
@@ -153,7 +159,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   size_t letter_bytes_ = 0;
   uint64_t route_steps_ = 0;                            // In this turn.
   absl::btree_map<GroupId, std::vector<Letter>> held_;  // By source queue. None is empty.
-  size_t held_bytes_ = 0;
+  // By source queue, while its waiting queue is being declared.
+  absl::flat_hash_map<GroupId, std::vector<Copy>> parked_;
+  size_t held_bytes_ = 0;  // Of both.
   bool has_restore_moved_ = false;
 
   uint64_t last_ticket_ = 0;

@@ -37,6 +37,10 @@ class QuotaCase(unittest.TestCase):
     def await_stored(self, above, node=None):
         await_that(lambda: (self.used("max-stored-bytes", node) or 0) > above, "the messages are measured")
 
+    def waiting_letters(self):
+        return sum(each.get("messages_dlx", 0) for each in self.node.api("GET", f"/queues/{self.vhost}")[1]
+                   if "x-dead-letters-of" in each["arguments"])
+
     def declare(self, queue, **arguments):
         table = {f"x-{name.replace('_', '-')}": Value("S", each) for name, each in arguments.items()}
         answer = self.client().ask("queue.declare", {"queue": queue, "durable": True, "arguments": table})
@@ -192,8 +196,7 @@ class QuotasTest(QuotaCase):
         self.client().publish_confirmed("source", [BODY * 3])
         frame = client.ask("basic.get", {"queue": "source"})
         client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
-        await_that(lambda: self.node.api("GET", f"/queues/{self.vhost}/source")[1].get("messages_dlx"),
-                   "the dead letter waits")
+        await_that(self.waiting_letters, "the dead letter waits")
         client.ask("queue.purge", {"queue": "volatile"})
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
@@ -269,71 +272,48 @@ class StreamQuotasTest(QuotaCase):
 
 
 class DeadLetterQuotasTest(QuotaCase):
-    def test_dead_letters_move_in_a_full_vhost_and_wait_on_disk_instead_of_multiplying(self):
+    def test_dead_letters_move_in_a_full_vhost_and_outlive_their_queues_instead_of_multiplying(self):
         self.node = self.enterContext(Node(management=True))
+        client, route = self.client(), {"x-dead-letter-exchange": Value("S", "amq.fanout")}
+        at_least_once = {"x-queue-type": Value("S", "quorum"), "x-overflow": Value("S", "reject-publish"),
+                         "x-dead-letter-strategy": Value("S", "at-least-once")}
+        sources = {"exclusive": {"exclusive": True, "arguments": route},
+                   "auto-delete": {"auto-delete": True, "arguments": route},
+                   "at-least-once": {"durable": True, "arguments": route | at_least_once}}
         self.declare("q")
         self.declare("second")
-        self.declare("source", queue_type="quorum", dead_letter_exchange="amq.fanout")
-        client = self.client()
-        self.client().publish_confirmed("source", [BODY] * 2)
+        for name, fields in sources.items():
+            client.ask("queue.declare", {"queue": name, **fields})
+            self.client().publish_confirmed(name, [BODY] * (2 if name == "exclusive" else 1))
         self.limit("max-stored-bytes", 1)
+        self.limit("max-queues", 1)
 
-        def bind_and_reject(queue):
-            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
-            frame = client.ask("basic.get", {"queue": "source"})
+        def reject(queue):
+            frame = client.ask("basic.get", {"queue": queue})
             client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
 
-        def waiting():
-            return self.node.api("GET", "/queues/%2F/source")[1].get("messages_dlx")
-
-        bind_and_reject("q")
+        client.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
+        reject("exclusive")
         await_that(lambda: client.take_all("q"), "the dead letter arrives")
-        bind_and_reject("second")
-        await_that(waiting, "the dead letter is stored")
-        self.node.stop()
-        self.node.start()
+        client.ask("queue.bind", {"queue": "second", "exchange": "amq.fanout"})
+        for name in sources:
+            reject(name)
+        await_that(lambda: self.waiting_letters() == len(sources), "the dead letters are stored")
+        for name in sources:
+            client.ask("queue.delete", {"queue": name})
+        self.node.restart()
         client = self.client()
-        await_that(waiting, "the dead letter is still stored")
         self.assertEqual(client.take_all("second"), [])
         self.limit("max-stored-bytes", -1)
         for queue in ("q", "second"):
-            await_that(lambda name=queue: client.take_all(name), "the copy arrives", 2 * TIMEOUT)
-        await_that(lambda: waiting() == 0, "the dead letter has left")
+            origins = set()
 
-    def test_dead_letters_leave_an_exclusive_queue_of_a_full_vhost(self):
-        self.node = self.enterContext(Node(management=True))
-        client = self.client()
-        client.ask("queue.declare", {"queue": "source", "exclusive": True,
-                                     "arguments": {"x-dead-letter-exchange": Value("S", "amq.fanout")}})
-        for queue in ("q", "second"):
-            self.declare(queue)
-            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
-        self.client().publish_confirmed("source", [BODY])
-        self.limit("max-stored-bytes", 1)
-        frame = client.ask("basic.get", {"queue": "source"})
-        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
-        for queue in ("q", "second"):
-            await_that(lambda name=queue: client.take_all(name), "the copy arrives")
-
-    def test_a_queue_does_not_expire_with_dead_letters_that_wait(self):
-        self.node = self.enterContext(Node(management=True))
-        client = self.client()
-        self.declare("source", queue_type="quorum", dead_letter_exchange="amq.fanout",
-                     dead_letter_strategy="at-least-once", overflow="reject-publish")
-        for queue in ("q", "second"):
-            self.declare(queue)
-            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
-        self.client().publish_confirmed("source", [BODY])
-        self.limit("max-stored-bytes", 1)
-        frame = client.ask("basic.get", {"queue": "source"})
-        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
-        await_that(lambda: self.node.api("GET", "/queues/%2F/source")[1].get("messages_dlx"), "the dead letter waits")
-        self.declare("witness")
-        for queue, milliseconds in (("source", 1), ("witness", 500)):
-            self.node.api("PUT", f"/policies/%2F/{queue}", {"pattern": queue, "definition": {"expires": milliseconds}})
-        await_that(lambda: len(self.node.api("GET", "/queues")[1]) < 4, "a queue expires")
-        self.limit("max-stored-bytes", -1)
-        await_that(lambda: client.take_all("q"), "the dead letter arrives", 2 * TIMEOUT)
+            def have_arrived(queue=queue, origins=origins):
+                frame = client.ask("basic.get", {"queue": queue, "no-ack": True})
+                if frame.name == "basic.get-ok":
+                    origins.add(frame.properties["headers"]["x-first-death-queue"].data)
+                return origins == set(sources)
+            await_that(have_arrived, "the copies arrive", 2 * TIMEOUT)
 
 
 class DefaultQuotasTest(QuotaCase):

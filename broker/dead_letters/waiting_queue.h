@@ -1,0 +1,33 @@
+// The queue in which the dead letters of another queue wait for a quota.
+//
+// Their source may be deleted at any time, or be in memory. So they wait in a quorum queue that has
+// the source's name and route in its arguments. A letter is stored once and unchanged, so waiting
+// adds no bytes to its vhost. A source has at most one waiting queue.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/catalog/command.h"
+#include "cluster/catalog/records.h"
+
+namespace warren::broker {
+
+// No limit refuses this declaration, and clients cannot declare the name.
+cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source);
+
+// Returns false if `waiting` belongs to another queue, or if a policy has changed the route since.
+bool TakesLettersOf(const cluster::Queue& waiting, const cluster::Queue& source);
+
+// The properties of the queue in which a letter has died.
+struct LetterSource {
+  std::string_view name;
+  std::optional<std::string> routing_key;  // For dead letters.
+  bool is_protected = false;               // It has standby-confirm: both.
+};
+bool IsWaitingQueue(const cluster::Queue& queue);
+// Describes `queue` itself, unless it is a waiting queue. Borrows from `queue`.
+LetterSource SourceOfLettersIn(const cluster::Queue& queue);
+
+}  // namespace warren::broker
