@@ -158,9 +158,9 @@ void ShardBroker::BeginDeadLetters() {
        .logger = logger_,
        .quotas = &shared_->quotas,
        .directory = directory_.get(),
-       .try_reserve =
-           [this](const cluster::Queue& queue, StoreDemand demand) {
-             return quota_meter_->TryReserve(queue, demand, Overdraft::kDeadLetters);
+       .keep_until_measured =
+           [this](replication::GroupId group, QuotaCharge charge) {
+             quota_meter_->KeepUntilMeasured(group, std::move(charge));
            }});
 }
 

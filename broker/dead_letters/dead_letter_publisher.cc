@@ -230,19 +230,24 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
     return Routed::kAwaitsRestore;
   if (routed.queue_count() == 0) return Routed::kNowhere;
-  if (!ReserveCopies(letter, queue, routed)) return Routed::kAwaitsQuota;
+  if (!FitsQuota(letter, queue, routed)) return Routed::kAwaitsQuota;
   SendAll(letter, routed, confirm);
   return Routed::kSent;
 }
 
-// Otherwise a client could multiply its messages without end. No quota stops a standby or a
-// switchover.
-bool DeadLetterPublisher::ReserveCopies(const Letter& letter, const cluster::Queue& source,
-                                        const RoutingResult& routed) const {
-  const auto quota = platform_.quotas == nullptr ? nullptr : platform_.quotas->Find(source.vhost);
-  if (quota == nullptr || !quota->limits_publishers() ||
-      !platform_.topology()->site().ServesClients())
-    return true;
+// No quota stops a standby or a switchover.
+std::shared_ptr<VhostQuota> DeadLetterPublisher::QuotaOf(const cluster::Queue& queue) const {
+  auto quota = platform_.quotas == nullptr ? nullptr : platform_.quotas->Find(queue.vhost);
+  const bool applies = quota != nullptr && quota->limits_publishers() &&
+                       platform_.topology()->site().ServesClients();
+  return applies ? quota : nullptr;
+}
+
+// Otherwise a client could multiply its messages without end.
+bool DeadLetterPublisher::FitsQuota(const Letter& letter, const cluster::Queue& source,
+                                    const RoutingResult& routed) const {
+  const std::shared_ptr<VhostQuota> quota = QuotaOf(source);
+  if (quota == nullptr) return true;
   StoreDemand demand;
   const cluster::Queue* target = nullptr;  // One in memory, if there is any.
   for (const RoutedMessage& copy : routed.copies) {
@@ -257,7 +262,9 @@ bool DeadLetterPublisher::ReserveCopies(const Letter& letter, const cluster::Que
   // A chain of queues could make a small message a thousand times as large, by its x-death.
   const bool only_moves =
       routed.queue_count() == 1 && (target->is_on_disk() || !source.is_on_disk());
-  return only_moves ? !quota->IsFarBeyondRoom(demand) : platform_.try_reserve(*target, demand);
+  if (only_moves) return !quota->IsFarBeyondRoom(demand);
+  QuotaCharge ignored;  // Send() charges each copy.
+  return !quota->Reserve(demand, Overdraft::kDeadLetters, &ignored);
 }
 
 // The wait has no limit, so the letter must not be in memory only.
@@ -285,6 +292,7 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
   if (waiting != nullptr && !parked_.contains(letter.group))
     return SendAside(source, waiting, std::move(copy));
   held_bytes_ += copy.content.size();
+  copy.charge = ChargeUnmeasured(QuotaOf(*source), {.bytes = copy.content.size()});
   std::vector<Copy>& parked = parked_[letter.group];
   parked.push_back(std::move(copy));
   if (parked.size() > 1) return;
@@ -356,9 +364,10 @@ void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
   std::shared_ptr<QueueHandle> handle = platform_.handles->Open(target);
   const auto waiting = waiting_.find(target->group);
   const size_t bytes = copy.content.size();
+  if (std::shared_ptr<VhostQuota> quota = QuotaOf(*target))
+    copy.charge = ChargeUnmeasured(std::move(quota), DemandIn(*target, bytes));
   if (waiting == waiting_.end()) {
-    if (handle->Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
-      return;
+    if (TrySend(*handle, copy)) return;
   } else if (waiting_bytes_ + bytes > kWaitingBytesMax && IsStuck(waiting->second)) {
     if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
     return;
@@ -371,6 +380,14 @@ void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
   line.copies.push_back(std::move(copy));
 }
 
+bool DeadLetterPublisher::TrySend(QueueHandle& handle, Copy& copy) {
+  if (!handle.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
+    return false;
+  if (copy.charge.quota() != nullptr)
+    platform_.keep_until_measured(handle.queue()->group, std::move(copy.charge));
+  return true;
+}
+
 void DeadLetterPublisher::OnRoom(QueueHandle& handle) {
   const GroupId group = handle.queue()->group;
   const auto found = waiting_.find(group);
@@ -379,8 +396,7 @@ void DeadLetterPublisher::OnRoom(QueueHandle& handle) {
   while (!line.copies.empty()) {
     Copy& copy = line.copies.front();
     const size_t bytes = copy.content.size();
-    if (!handle.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
-      return;
+    if (!TrySend(handle, copy)) return;
     waiting_bytes_ -= bytes;
     line.bytes -= bytes;
     line.moved_at = platform_.now();

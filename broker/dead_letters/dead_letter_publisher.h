@@ -79,8 +79,8 @@ class DeadLetterPublisher final : public QueuePublisher {
     base::Logger logger;
     const VhostQuotas* quotas = nullptr;  // If it is null, the next two are not used.
     Directory* directory = nullptr;
-    // Returns whether the vhost of the queue may store these further bytes there.
-    std::function<bool(const cluster::Queue&, StoreDemand)> try_reserve = nullptr;
+    // Releases the charge when the queue's size includes the messages that were sent to it.
+    std::function<void(replication::GroupId, QuotaCharge)> keep_until_measured = nullptr;
   };
   DeadLetterPublisher() = default;
   // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader
@@ -119,6 +119,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     PublishTicket ticket;
     queue::NewMessage message;
     base::BytesChain content;
+    QuotaCharge charge = {};  // No queue counts a copy that is on its way.
   };
   struct Waiting {  // Copies that wait for room in their queue.
     std::shared_ptr<QueueHandle> handle;
@@ -135,8 +136,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool Publish(const Letter& letter);
   enum class Routed : uint8_t { kSent, kNowhere, kAwaitsRestore, kAwaitsQuota };
   Routed Route(const Letter& letter, const cluster::Queue& queue, bool confirm);
-  bool ReserveCopies(const Letter& letter, const cluster::Queue& source,
-                     const RoutingResult& routed) const;
+  std::shared_ptr<VhostQuota> QuotaOf(const cluster::Queue& queue) const;  // Null: unlimited.
+  bool FitsQuota(const Letter& letter, const cluster::Queue& source,
+                 const RoutingResult& routed) const;
   void PutAside(const Letter& letter, const QueuePointer& source);
   // `waiting` is null if the source has no suitable waiting queue.
   void SendAside(const QueuePointer& source, const QueuePointer* waiting, Copy copy);
@@ -144,6 +146,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed, bool confirm);
   void Send(const QueuePointer& target, Copy copy);
+  bool TrySend(QueueHandle& handle, Copy& copy);  // Returns false if the queue has no room.
   bool IsStuck(const Waiting& line) const;
   // Counts and logs at-most-once dead letters that the queue has not accepted.
   void Drop(const cluster::Queue& target, uint64_t letters);

@@ -315,6 +315,18 @@ class DeadLetterQuotasTest(QuotaCase):
                 return origins == set(sources)
             await_that(have_arrived, "the copies arrive", 2 * TIMEOUT)
 
+    def test_copies_count_while_they_are_on_their_way(self):
+        self.node = self.enterContext(Node(management=True))
+        self.limit("max-stored-bytes", 20 * QUOTA)
+        client = self.client()
+        for queue in "abcdefghijklmn":
+            client.ask("queue.declare", {"queue": queue, "durable": True, "arguments": {
+                "x-message-ttl": Value("l", 0), "x-dead-letter-exchange": Value("S", "amq.fanout")}})
+            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
+        client.publish("amq.fanout", "", BODY)
+        await_that(lambda: self.waiting_letters() > 200, "the letters fill the vhost")
+        self.assertLess(self.waiting_letters(), 250)
+
 
 class DefaultQuotasTest(QuotaCase):
     def test_an_alarm_closes_no_slow_consumer_without_a_quota(self):
