@@ -227,7 +227,6 @@ class ShardBroker {
   std::unique_ptr<QuotaMeter> quota_meter_;
   DeadLetterPublisher dead_letters_;
   bool serves_ = false;  // The catalog and the groups are reconciled.
-  base::MonotonicTime serves_since_;
   // The queues whose groups are on this shard.
   absl::btree_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
 

@@ -70,8 +70,6 @@ enum class Overdraft : uint8_t {
   // never empty a full vhost.
   kConsumer = 10,
   kDeadLetters = 15,
-  // Of an exclusive or auto-delete queue, where they cannot wait safely. At least 32 MiB.
-  kUrgentDeadLetters = 18,
 };
 
 // The use of a limit in the whole cluster.

@@ -26,7 +26,6 @@ void VhostQuota::SetLimits(const cluster::VhostLimits& limits) {
              limits.max_declaration_rate, limits.max_stored_bytes, limits.max_memory_bytes};
   limits_publishers_ = LimitOf(Quota::kMessageRate) || LimitOf(Quota::kByteRate) ||
                        LimitOf(Quota::kStoredBytes) || LimitOf(Quota::kMemoryBytes);
-  if (limits_publishers()) has_limited_publishers_ = true;
   if (before == limits_) return;
   // All waiting requests take new turns, so the debts of their old ones must go.
   ++rates_version_;
@@ -109,8 +108,7 @@ QuotaWait VhostQuota::Await(const RateDemand& demand, RateTurn* turn) {
 // ---- Stored bytes -------------------------------------------------------------------------------
 
 uint64_t VhostQuota::Space::Room(Overdraft overdraft) const {
-  const uint64_t least = overdraft == Overdraft::kUrgentDeadLetters ? kToleratedBytes : 0;
-  const uint64_t most = limit + std::max(least, limit / 100 * static_cast<uint64_t>(overdraft));
+  const uint64_t most = limit + limit / 100 * static_cast<uint64_t>(overdraft);
   return most - std::min(most, used);
 }
 

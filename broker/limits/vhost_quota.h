@@ -69,8 +69,7 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   void SetLimits(const cluster::VhostLimits& limits);
   // If false, publishers need not ask. Takes no lock.
   bool limits_publishers() const { return limits_publishers_.load(std::memory_order_relaxed); }
-  bool has_limited_publishers() const { return has_limited_publishers_; }  // Since the node began.
-  std::string WhyStopped(Quota cause) const;                               // For clients.
+  std::string WhyStopped(Quota cause) const;  // For clients.
 
   // ---- Rates
 
@@ -137,7 +136,6 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   const QuotaContext& context_;
   mutable std::array<std::atomic<uint64_t>, 6> gauges_ = {};  // Of this node.
   std::atomic<bool> limits_publishers_ = false;
-  std::atomic<bool> has_limited_publishers_ = false;
 
   mutable absl::Mutex mutex_;
   std::array<cluster::LimitValue, kQuotaNames.size()> limits_ ABSL_GUARDED_BY(mutex_) = {};
