@@ -168,6 +168,7 @@ absl::Status AbortMigration(Migration& migration) {
   const bool is_back = !is_in && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_RETURN_IF_ERROR(RequireMerged(migration));
+  WARREN_RETURN_IF_ERROR(RequireReversibleLinks(migration));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());

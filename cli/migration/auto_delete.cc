@@ -5,9 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cli/migration/findings.h"
+#include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -86,6 +89,33 @@ absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* finding
         "is an auto-delete queue with a backlog, which RabbitMQ deletes if the link fails "
         "just after the last consumer has left. Let the consumers empty it, or use "
         "--accept-auto-delete");
+  }
+  return absl::OkStatus();
+}
+
+// A link that stops first empties the queue that only it keeps, but not if it makes no progress.
+absl::Status RequireReversibleLinks(const Migration& migration) {
+  const OldCluster& old = migration.old();
+  if (!migration.is_started() || migration.direction() != Migration::Direction::kIn)
+    return absl::OkStatus();
+  std::map<std::string, std::string> errors;
+  WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
+  if (errors.empty() || old.is_warren()) return absl::OkStatus();
+  std::this_thread::sleep_for(kStatisticsAgeMax);  // The backlog may all be unacknowledged.
+  // RabbitMQ does not list consumers if its statistics are disabled.
+  const boost::json::array consumers = old.List("/api/consumers").value_or(boost::json::array());
+  for (const boost::json::value& each : consumers) {
+    if (!absl::StrContains(TextOf(each, "consumer_tag"), kMigrationName))
+      errors.erase(DescribeObject("queue", FieldOf(each, "queue")));
+  }
+  WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
+  for (const OldQueue& queue : queues) {
+    const auto error = errors.find(Describe("queue", queue.vhost, queue.name));
+    if (error == errors.end() || queue.consumers > 1 || !IsBacklogAtRisk(old, queue)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", error->first,
+                     " with its messages, because its link cannot move them here (", error->second,
+                     "). Make room here, or start a consumer of it there"));
   }
   return absl::OkStatus();
 }

@@ -104,6 +104,7 @@ absl::Status MigrateBack(Migration& migration) {
   const OldCluster& rabbit = migration.old();
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
   WARREN_RETURN_IF_ERROR(RequireMerged(migration));
+  WARREN_RETURN_IF_ERROR(RequireReversibleLinks(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(call));
   Findings findings;
   WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration, &definitions, &findings));

@@ -124,6 +124,8 @@ bool IsBacklogAtRisk(const OldCluster& old, const OldQueue& queue);
 absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* findings);
 // Waits until the links keep the auto-delete queues whose consumers will move. Warns if one cannot.
 absl::Status AwaitAutoDeleteQueues(const Migration& migration);
+// Refuses if reversing the links would let RabbitMQ delete a backlog that they cannot move here.
+absl::Status RequireReversibleLinks(const Migration& migration);
 // Moves all messages to the old cluster. Requires: the direction is kBack.
 absl::Status ReturnMessages(const Migration& migration);
 // Defines the links of this cluster in the old one, unless they exist there.

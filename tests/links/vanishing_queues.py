@@ -326,6 +326,28 @@ class RabbitMqTest(WarrenTest):
                     self.old.api("DELETE", f"/{kind}/%2F/{each['name']}")
         self.new = self.start_node("new")
 
+    def test_a_blocked_link_that_keeps_a_backlog_is_not_reversed(self):
+        bodies = {b"%01000d" % number for number in range(300)}
+        self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 100000}')
+        self.api("POST", "definitions", {"queues": [queue("held", auto_delete=True)]})
+        first = self.consume(self.old, "held", prefetch=1)
+        self.migrate("start")
+        self.fill(self.old, "held", sorted(bodies))
+        first.close()
+        await_that(lambda: "max-stored-bytes" in self.status()["held"]["link"], "the link is blocked")
+
+        for step in ("abort", "back"):
+            self.assertIn("would delete the auto-delete queue 'held'", self.migrate(step, code=69).stderr)
+
+        self.new.ctl("set_policy", "full", "held", '{"max-length": 1, "overflow": "reject-publish"}')
+        self.new.ctl("clear_vhost_limits")
+        await_that(lambda: "is full" in self.status()["held"]["link"], "the queue refuses messages")
+        self.assertIn("would delete", self.migrate("abort", code=69).stderr)
+
+        self.consume(self.old, "held", prefetch=1)
+        self.migrate("abort")
+        self.assertEqual(len(bodies - set(self.drain(self.old, "held"))), 1)  # The consumer has it.
+
     def test_the_proof_names_an_auto_delete_queue_that_ended_with_its_paused_link(self):
         self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
         first = self.consume(self.old, "events")
