@@ -56,6 +56,7 @@ class RabbitMqAdapter {
     });
     WARREN_RETURN_IF_ERROR(AdaptPolicies(migration_, theirs, &all_, &findings_));
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
+    CheckConnectionLimits(all_, &findings_);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
     CheckChangedExchanges(theirs);
@@ -202,6 +203,7 @@ class RabbitMqAdapter {
     const std::string subject = DescribeObject(component, parameter);
     json::value& value = EditField(parameter, "value");
     if (component == "vhost-limits") return DropQuotas(TextOf(parameter, "vhost"), value);
+    if (component == "operator_policy") CheckOperatorKeys(subject, FieldOf(value, "definition"));
     if (!IsLink(parameter)) return true;
     if (TextOf(value, "dest-protocol") == "http") {
       Lacks(subject, "shovels to web servers: it is not copied");
@@ -211,6 +213,14 @@ class RabbitMqAdapter {
       if (EraseKey(value, key)) Lacks(subject, key);
     }
     return true;
+  }
+
+  // They are not left out, because a queue could then drop messages or lose its mirrors.
+  void CheckOperatorKeys(const std::string& subject, const json::value& definition) {
+    for (const char* const key : {"overflow", "ha-mode", "queue-version"}) {
+      if (!rabbit_.IsOlderThan(3, 11) || FieldOf(definition, key).is_null()) continue;
+      findings_.Add(kFails, subject, absl::StrCat("RabbitMQ accepts ", key, " only in a policy"));
+    }
   }
 
   // RabbitMQ refuses an import with limits that it does not know. Returns whether a limit is left.

@@ -99,6 +99,7 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
         kDiffers, absl::StrCat("default operator policy '", name, "'"),
         "start clears it where the old cluster lacks it, and so the differences that it causes");
   }
+  CheckConnectionLimits(all, findings);
   WARREN_RETURN_IF_ERROR(CheckUsers(migration.call(), all, findings));
   for (const json::value& vhost : ListOf(all, "vhosts")) {
     const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));

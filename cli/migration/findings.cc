@@ -31,6 +31,17 @@ absl::Status Findings::Print(Output& output) const {
   return absl::FailedPreconditionError(absl::StrCat(failures, " checks have failed"));
 }
 
+void CheckConnectionLimits(const boost::json::value& definitions, Findings* findings) {
+  for (const boost::json::value& each : ListOf(definitions, "parameters")) {
+    const auto limit = CountOf(FieldOf(each, "value"), "max-connections");
+    if (!limit || TextOf(each, "component") != "vhost-limits") continue;
+    findings->Add(kDiffers, absl::StrCat("vhost '", TextOf(each, "vhost"), "'"),
+                  absl::StrCat("allows ", *limit,
+                               " connections, and each queue needs one or two for its link in both "
+                               "clusters: raise max-connections first, or clients may be refused"));
+  }
+}
+
 std::string DescribeObject(const std::string& kind, const boost::json::value& object) {
   return Describe(kind, TextOf(object, "vhost"), TextOf(object, "name"));
 }

@@ -23,6 +23,9 @@ struct Findings {
   std::vector<admin::v1::MigrationFinding> rows;
 };
 
+// Adds a row for each virtual host of `definitions` whose links would count towards a limit.
+void CheckConnectionLimits(const boost::json::value& definitions, Findings* findings);
+
 // Describe() for an object with the fields "vhost" and "name".
 std::string DescribeObject(const std::string& kind, const boost::json::value& object);
 

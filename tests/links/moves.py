@@ -374,6 +374,16 @@ class WarrenTest(MoveTest):
     def test_back_leaves_out_quotas(self):
         self.check_back_leaves_out_quotas()
 
+    def test_the_checks_name_limits_and_operator_policies_that_are_in_the_way(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
+        for node in (self.old, self.new):
+            node.ctl("set_vhost_limits", '{"max-connections": 50}')
+        self.new.ctl("set_operator_policy", "full", "", '{"overflow": "reject-publish"}')
+        self.assertIn("allows 50 connections", self.migrate("check").stdout)
+        shown = self.migrate("back", "--check", code=69).stdout
+        self.assertIn("allows 50 connections", shown)
+        self.assertIn("accepts overflow only in a policy", shown)
+
     def test_finish_after_back_names_the_vhosts_that_it_has_not_moved(self):
         self.migrate("back")
         self.new.ctl("add_vhost", "since")
