@@ -105,11 +105,10 @@ void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr) return;
   const auto topology = topology_->Current();
-  if (IsWaitingQueue(*queue) &&
-      (HasDeadLetters(shard_->Find(group)) || HasSource(*topology, *queue)))
-    return;
-  // Its consumers may be in the other cluster.
-  if (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group))) {
+  const bool is_awaited = IsWaitingQueue(*queue) &&
+                          (HasDeadLetters(shard_->Find(group)) || HasSource(*topology, *queue));
+  // The consumers of a migrating queue may be in the other cluster.
+  if (is_awaited || (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group)))) {
     shard_->Ask(group, queue->members, queue::Touch{}, kTouchTimeout,
                 [](const replication::Reply&) {});
     return;

@@ -11,7 +11,7 @@ constexpr char kWaitingPrefix[] = "amq.dead-letters-";
 constexpr char kSourceArgument[] = "x-dead-letters-of";
 constexpr char kKeyArgument[] = "x-dead-letter-routing-key";
 constexpr char kProtectedArgument[] = "x-dead-letters-protected";
-constexpr int kWaitingQueueExpiresMs = 10'000;  // Once it is empty and its source is gone.
+constexpr int kWaitingQueueExpiresMs = 120'000;  // Once it is empty and its source is gone.
 
 // A restore or a promotion changes the groups, so the group alone is not unique.
 std::string NameOfWaitingQueue(const cluster::Queue& source) {

@@ -233,6 +233,8 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
     for (const char* const key : {"expires", "message-ttl", "max-length", "max-length-bytes"})
       merged.Erase(key);
   }
+  // Dead letters that wait for a quota may be on their way to this queue.
+  if (queue->name.starts_with("amq.dead-letters-")) merged.Erase("expires");
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
   queue->dead_letter = effective.dead_letter;

@@ -287,6 +287,7 @@ class DeadLetterQuotasTest(QuotaCase):
             self.client().publish_confirmed(name, [BODY] * (2 if name == "exclusive" else 1))
         self.limit("max-stored-bytes", 1)
         self.limit("max-queues", 1)
+        self.node.api("PUT", "/policies/%2F/p", {"pattern": "^amq", "apply-to": "queues", "definition": {"expires": 1}})
 
         def reject(queue):
             frame = client.ask("basic.get", {"queue": queue})
