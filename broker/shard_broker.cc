@@ -455,11 +455,13 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
 }
 
 void ShardBroker::OnQueues(std::vector<QueueNews> news) {
+  std::erase_if(ending_queues_, [this](const auto& each) { return !shard_->Find(each.first); });
   for (QueueNews& each : news) {
     const GroupId group = each.queue->group;
     quota_meter_->OnQueueChanged(group);
     if (each.gone) {
       queues_.erase(group);
+      if (each.queue->owner && each.queue->dead_letter.enabled) ending_queues_[group] = each.queue;
     } else {
       queues_[group] = std::move(each.queue);
       replica_reconciler_->OnChanged(group);

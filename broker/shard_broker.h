@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -229,6 +230,8 @@ class ShardBroker {
   bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.
   absl::btree_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
+  // Deleted exclusive queues whose groups may still have dead letters.
+  std::map<replication::GroupId, std::shared_ptr<const cluster::Queue>> ending_queues_;
 
   SystemEventPublisher event_publisher_;
   ClientList clients_;

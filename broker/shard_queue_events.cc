@@ -135,32 +135,36 @@ void ShardBroker::BeginDeadLetters() {
   if (shared_->catalog->shard() == number_) {
     event_publisher_.OnChanges(topology_->Current(), {}, /*leads=*/false);
   }
-  dead_letters_.Begin(
-      {.topology = [this]() -> const std::shared_ptr<const Topology>& {
-         return topology_->Current();
-       },
-       .handles = handles_.get(),
-       .router = router_.get(),
-       .counters = &counters_,
-       .find_queue = [this](replication::GroupId group) { return FindQueue(group); },
-       .answer =
-           [this](replication::GroupId group, queue::ConfirmDeadLetters answers) {
-             AnswerDeadLetters(group, std::move(answers));
-           },
-       .wall_now =
-           [this] {
-             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
-             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
-           },
-       .now = [this] { return shard_->Now(); },
-       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-       .logger = logger_,
-       .quotas = &shared_->quotas,
-       .directory = directory_.get(),
-       .keep_until_measured =
-           [this](replication::GroupId group, QuotaCharge charge) {
-             quota_meter_->KeepUntilMeasured(group, std::move(charge));
-           }});
+  dead_letters_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
+                         return topology_->Current();
+                       },
+                       .handles = handles_.get(),
+                       .router = router_.get(),
+                       .counters = &counters_,
+                       .find_queue =
+                           [this](replication::GroupId group) {
+                             const auto ending = ending_queues_.find(group);
+                             return ending == ending_queues_.end() ? FindQueue(group)
+                                                                   : ending->second;
+                           },
+                       .answer =
+                           [this](replication::GroupId group, queue::ConfirmDeadLetters answers) {
+                             AnswerDeadLetters(group, std::move(answers));
+                           },
+                       .wall_now =
+                           [this] {
+                             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
+                             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
+                           },
+                       .now = [this] { return shard_->Now(); },
+                       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
+                       .logger = logger_,
+                       .quotas = &shared_->quotas,
+                       .directory = directory_.get(),
+                       .keep_until_measured =
+                           [this](replication::GroupId group, QuotaCharge charge) {
+                             quota_meter_->KeepUntilMeasured(group, std::move(charge));
+                           }});
 }
 
 }  // namespace warren::broker

@@ -214,6 +214,7 @@ void QueueLeader::ProposeBatch() {
 }
 
 void QueueLeader::OnProposed(raft::EntryId first, size_t from, size_t to) {
+  proposed_ = first.index + (to - from - 1);
   for (size_t i = from; i < to; ++i) {
     Origin& origin = batch_[i].origin;
     if (const auto* part = std::get_if<SessionPart>(&origin)) {

@@ -157,6 +157,7 @@ class QueueLeader {
   bool IsOfNode(SessionId id, NodeId node) const;
   bool IsOfSuspectedNode(SessionId id) const;
   void DetachFenced();
+  bool DelaysRemoval();
   void DetachOvertaken(bool has_new_consumer);
   void DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach);
 
@@ -184,6 +185,13 @@ class QueueLeader {
   // Number of the first ones whose contents were requested while the sink had room.
   size_t dead_letters_requested_ = 0;
   absl::Duration dead_letter_retry_ = config_.busy_retry;
+  struct Removal {
+    raft::Index after;    // The last entry that was pending at the first request.
+    raft::LogTime until;  // Then it no longer waits.
+  };
+  std::optional<Removal> removal_;
+  raft::Index proposed_;  // The last entries.
+  raft::Index applied_;
   base::Ring<Peek> peeks_;
   bool is_removed_ = false;  // An applied entry has deleted the queue.
 

@@ -32,6 +32,7 @@ uint64_t GotAgain(SessionId session, const queue::Effects& effects) {
 
 void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& command,
                             const queue::Effects& effects) {
+  applied_ = entry.id.index;
   // A deleted queue does not know its sessions. They are not told so, because they would then end
   // with unknown outcomes. They learn of the deletion when they attach again after Stop().
   if (is_removed_) return Settle(entry.id, command, effects);

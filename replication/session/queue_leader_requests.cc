@@ -9,6 +9,8 @@
 namespace warren::replication {
 namespace {
 
+constexpr uint64_t kRemovalDelayMaxUs = 5'000'000;
+
 std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, uint64_t place) {
   const std::optional<queue::OrderKey> key = LeasedKeyAt(place);
   if (!key) return machine.Peek(place);
@@ -23,6 +25,16 @@ std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, 
 void QueueLeader::Answer(const Asker& asker, Reply reply) {
   reply.id = asker.id;
   group_->Send(asker.node, asker.shard, std::move(reply));
+}
+
+// Messages that were rejected just before a deletion must reach the dead-letter exchange.
+bool QueueLeader::DelaysRemoval() {
+  if (!removal_) removal_ = {proposed_ + batch_.size(), group_->Clock() + kRemovalDelayMaxUs};
+  const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
+                          machine_->GetCounts().leased > 0 && applied_ < removal_->after;
+  if ((may_reject || !dead_letters_.empty()) && group_->Clock() < removal_->until) return true;
+  removal_.reset();
+  return false;
 }
 
 void QueueLeader::OnRequest(NodeId from, Request&& request) {
@@ -45,7 +57,10 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
     }
     propose(*configure);
   } else if (auto* remove = std::get_if<queue::Remove>(&request.what)) {
-    propose(*remove);
+    if (!DelaysRemoval()) return propose(*remove);
+    reply.code = absl::StatusCode::kResourceExhausted;  // The sender repeats the request.
+    reply.text = "is publishing its last dead letters";
+    Answer(asker, std::move(reply));
   } else if (auto* purge = std::get_if<queue::Purge>(&request.what)) {
     propose(*purge);
   } else if (auto* touch = std::get_if<queue::Touch>(&request.what)) {

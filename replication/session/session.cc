@@ -168,7 +168,11 @@ void Session::Impl::CancelConsumer(ConsumerNumber consumer, CancelOptions option
   const bool has_returns = std::ranges::any_of(settles_, [consumer](const queue::Settlement& each) {
     return each.consumer == consumer && each.verdict != queue::Verdict::kSettle;
   });
-  if (options.returns_leases || (booked->active && has_returns)) SealSettles();
+  // The queue may be deleted with this consumer.
+  const bool has_dead_letters = std::ranges::any_of(settles_, [](const queue::Settlement& each) {
+    return each.verdict == queue::Verdict::kDeadLetter;
+  });
+  if (options.returns_leases || has_dead_letters || (booked->active && has_returns)) SealSettles();
   booked->cancel = AddCommand(queue::CancelConsumer{.stamp = {},
                                                     .consumer = consumer,
                                                     .returns_leases = options.returns_leases,

@@ -316,6 +316,29 @@ class DeadLetterQuotasTest(QuotaCase):
                 return origins == set(sources)
             await_that(have_arrived, "the copies arrive", 2 * TIMEOUT)
 
+    def test_messages_that_are_rejected_just_before_the_end_of_their_queue_are_dead_lettered(self):
+        self.node = self.enterContext(Node(management=True))
+        self.declare("q")
+        self.client().ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
+        for name in ("exclusive", "auto-delete"):
+            with self.subTest(name):
+                client = self.client()
+                client.ask("queue.declare", {"queue": name, name: True,
+                                             "arguments": {"x-dead-letter-exchange": Value("S", "amq.fanout")}})
+                self.client().publish_confirmed(name, [BODY] * 200)  # More than a shard publishes at once.
+                client.ask("basic.consume", {"queue": name})
+                last = [client.next(TIMEOUT) for _ in range(200)][-1]
+
+                client.say("basic.nack", {"delivery-tag": last.fields["delivery-tag"], "multiple": True, "requeue": False})
+                if name == "exclusive":  # Its deletion is not ordered behind requests of the same read.
+                    client.ask("basic.qos", {})
+                client.say("connection.close", {"reply-code": 200}, channel=0)
+
+                reader = self.client()
+                await_that(lambda reader=reader: reader.ask("queue.declare", {"queue": "q", "passive": True})
+                           .fields["message-count"] == 200, "all dead letters arrive")
+                reader.ask("queue.purge", {"queue": "q"})
+
     def test_copies_count_while_they_are_on_their_way(self):
         self.node = self.enterContext(Node(management=True))
         self.limit("max-stored-bytes", 20 * QUOTA)
