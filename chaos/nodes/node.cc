@@ -46,6 +46,12 @@ absl::Time DrawWall(base::Rng& rng) {
 
 }  // namespace
 
+// A catalog that has fallen behind stays so until a leader reaches it, also if the disk works
+// again.
+bool Node::HasDiskHungRecently() const {
+  return disk_hangs_until_ != Time() && timeline_->now() < disk_hangs_until_ + Seconds(5);
+}
+
 Node::Node(NodeId id, const Ground& ground)
     : id_(id),
       setup_(*ground.setup),
@@ -58,7 +64,7 @@ Node::Node(NodeId id, const Ground& ground)
       ear_(id, timeline_,
            [this](std::string_view event) {
              const bool is_disk = (event == "log.failed" && (disk_->is_off() || disk_fails_)) ||
-                                  (event == "catalog.outdated" && DiskHangs());
+                                  (event == "catalog.outdated" && HasDiskHungRecently());
              return is_disk || (damaged_ && IsAboutDamage(event)) || owner_->Explains(*this, event);
            }),
       pipeline_(

@@ -178,6 +178,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   absl::Status OpenLog(log::Recovery* recovery);
   void KickLog();
   bool DiskHangs() const { return timeline_->now() < disk_hangs_until_; }
+  bool HasDiskHungRecently() const;
   void Round();
   void KickMaintenance(Duration delay);
   void MaintainForEver();
