@@ -22,6 +22,23 @@ void ForEachQueue(const cluster::State& state, Visit visit) {
   }
 }
 
+// Returns whether the group has only two voters, of which the one that is not `damaged` can vote.
+bool HasSoundPartner(World& world, const node_sim::Node& damaged, raft::GroupId id) {
+  return std::ranges::any_of(world.nodes(), [&](const auto& node) {
+    const replication::Group* const group = node->IsDamaged() ? nullptr : node->Find(id);
+    if (group == nullptr || group->core() == nullptr) return false;
+    const raft::Membership& members = group->core()->membership();
+    return members.AllVoters() == raft::NodeSet{node->id(), damaged.id()} &&
+           !group->core()->GetStatus().hard_state.amnesiac;
+  });
+}
+
+void ResumeSafeVoting(World& world, const node_sim::Node& node, replication::Shard& shard) {
+  for (const raft::GroupId id : shard.GroupsWithoutLeader()) {
+    if (!node.IsDamaged() || HasSoundPartner(world, node, id)) shard.Find(id)->ResumeVoting();
+  }
+}
+
 }  // namespace
 
 bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)() const) {
@@ -45,7 +62,7 @@ bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)
 }
 
 // Follows docs/clusters.md: if a node has lost data and another node logs group.cannot_vote, the
-// operator runs resume_voting on the latter.
+// operator runs resume_voting on the latter. In a group with two voters, only the former logs it.
 void Ending::ResumeVoting() {
   const auto& nodes = world_->nodes();
   const auto is_damaged = [](const auto& node) { return node->IsDamaged(); };
@@ -53,9 +70,10 @@ void Ending::ResumeVoting() {
   if (std::none_of(nodes.begin(), nodes.end(), is_damaged)) return;
   if (!std::all_of(nodes.begin(), nodes.end(), is_up)) return;
   for (const auto& node : nodes) {
-    if (node->IsDamaged()) continue;
     for (replication::ShardNo shard = 0; shard < node->shards(); ++shard) {
-      node->Do(shard, [](replication::Shard& owner) { owner.ResumeVoting(); });
+      node->Do(shard, [world = world_, here = node.get()](replication::Shard& owner) {
+        ResumeSafeVoting(*world, *here, owner);
+      });
     }
   }
 }
