@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/routing/stable_hash.h"
+#include "cluster/catalog/effective_config.h"
 
 namespace warren::broker {
 namespace {
@@ -11,6 +12,7 @@ constexpr char kWaitingPrefix[] = "amq.dead-letters-";
 constexpr char kSourceArgument[] = "x-dead-letters-of";
 constexpr char kKeyArgument[] = "x-dead-letter-routing-key";
 constexpr char kProtectedArgument[] = "x-dead-letters-protected";
+constexpr char kLocalArgument[] = "x-dead-letters-local";  // The catalog reads it.
 constexpr int kWaitingQueueExpiresMs = 120'000;  // Once it is empty and its source is gone.
 
 // A restore or a promotion changes the groups, so the group alone is not unique.
@@ -18,10 +20,18 @@ std::string NameOfWaitingQueue(const cluster::Queue& source) {
   return absl::StrCat(kWaitingPrefix, absl::Hex(StableHash(source.name, source.group.value())));
 }
 
+bool IsAtLeastOnce(const cluster::Queue& queue) {
+  return queue.config.dead_letter == queue::DeadLetterStrategy::kAtLeastOnce;
+}
+
+bool IsLocal(const cluster::Queue& queue) {
+  return queue.standby_mode == cluster::StandbyMode::kExcluded;
+}
+
 }  // namespace
 
 cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source) {
-  const bool is_confirmed = source.config.dead_letter == queue::DeadLetterStrategy::kAtLeastOnce;
+  const bool is_confirmed = IsAtLeastOnce(source);
   cluster::DeclareQueue command;
   command.vhost = source.vhost;
   command.name = NameOfWaitingQueue(source);
@@ -38,18 +48,24 @@ cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source) {
     command.arguments.Set(kKeyArgument, *source.dead_letter.routing_key);
   if (source.standby_mode == cluster::StandbyMode::kBoth)
     command.arguments.Set(kProtectedArgument, true);
+  if (IsLocal(source)) command.arguments.Set(kLocalArgument, true);
+  if (is_confirmed && source.target_group_size > cluster::kGroupSizeByDefault)
+    command.arguments.Set("x-quorum-initial-group-size", int64_t{source.target_group_size});
   return command;
 }
 
 bool TakesLettersOf(const cluster::Queue& waiting, const cluster::Queue& source) {
+  const LetterSource known = SourceOfLettersIn(waiting);
+  const bool is_weaker = (IsAtLeastOnce(source) && !IsAtLeastOnce(waiting)) ||
+                         (SourceOfLettersIn(source).is_protected && !known.is_protected);
   return !waiting.copy_of && waiting.name == NameOfWaitingQueue(source) &&
          waiting.dead_letter.exchange == source.dead_letter.exchange &&
-         SourceOfLettersIn(waiting).routing_key == source.dead_letter.routing_key;
+         known.routing_key == source.dead_letter.routing_key && !is_weaker &&
+         IsLocal(waiting) == IsLocal(source);
 }
 
 bool IsWaitingQueue(const cluster::Queue& queue) { return queue.name.starts_with(kWaitingPrefix); }
 
-// Policies match waiting queues too, so only their arguments count.
 LetterSource SourceOfLettersIn(const cluster::Queue& queue) {
   if (!IsWaitingQueue(queue)) {
     return {.name = queue.name,

@@ -223,9 +223,14 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
       settings.protocol >= replication::kProtocolMirroredQueues ? HeldFor(*queue) : std::nullopt;
   const std::string& name = held_for ? *held_for : queue->name;
   const amqp::Table arguments = queue->arguments.Unpack();
-  const Policy* policy = MatchQueue(vhost, PolicyKind::kUser, name, queue->type, arguments);
-  const Policy* operator_policy =
-      MatchQueue(vhost, PolicyKind::kOperator, name, queue->type, arguments);
+  // Dead letters that wait for a quota keep the guarantees of their source, which are in the
+  // arguments. A policy for all other queues must not weaken them.
+  const bool is_waiting = name.starts_with("amq.dead-letters-");
+  const auto match = [&](PolicyKind kind) {
+    return is_waiting ? nullptr : MatchQueue(vhost, kind, name, queue->type, arguments);
+  };
+  const Policy* policy = match(PolicyKind::kUser);
+  const Policy* operator_policy = match(PolicyKind::kOperator);
   queue->policy = NameOf(policy);
   queue->operator_policy = NameOf(operator_policy);
   amqp::Table merged = EffectivePolicy(policy, operator_policy);
@@ -233,8 +238,7 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
     for (const char* const key : {"expires", "message-ttl", "max-length", "max-length-bytes"})
       merged.Erase(key);
   }
-  // Dead letters that wait for a quota may be on their way to this queue.
-  if (queue->name.starts_with("amq.dead-letters-")) merged.Erase("expires");
+  if (is_waiting && arguments.Find("x-dead-letters-local") != nullptr) merged.Set("standby", false);
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
   queue->dead_letter = effective.dead_letter;

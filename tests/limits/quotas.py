@@ -8,6 +8,7 @@ import unittest
 from tests.harness.amqp.player import Mismatch
 from tests.harness.amqp.wire import Value
 from tests.harness.ports import free_port
+from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
@@ -338,6 +339,41 @@ class DeadLetterQuotasTest(QuotaCase):
                 await_that(lambda reader=reader: reader.ask("queue.declare", {"queue": "q", "passive": True})
                            .fields["message-count"] == 200, "all dead letters arrive")
                 reader.ask("queue.purge", {"queue": "q"})
+
+    def test_waiting_letters_keep_the_guarantees_of_their_queue(self):
+        sites = self.enterContext(Sites(management=True))
+        self.node = sites.active.node
+        route = {"dead-letter-exchange": "amq.fanout", "overflow": "reject-publish"}
+        at_least_once = route | {"dead-letter-strategy": "at-least-once"}
+
+        def set_policy(name, definition, priority=1):
+            policy = {"pattern": f"^{name}", "apply-to": "queues", "definition": definition, "priority": priority}
+            self.assertLess(self.node.api("PUT", f"/policies/%2F/p{name}", policy)[0], 300)
+
+        def reject(queue):
+            frame = client.ask("basic.get", {"queue": queue})
+            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+
+        set_policy("", {"standby": False, "overflow": "drop-head"}, priority=0)
+        sources = {"orders": at_least_once, "local": route | {"standby": False}, "changed": route}
+        client = self.client()
+        for name, definition in sources.items():
+            set_policy(name, definition)
+            self.declare(name, queue_type="quorum")
+            self.client().publish_confirmed(name, [BODY] * 2)
+        for name in ("q", "second"):
+            self.declare(name)
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.limit("max-stored-bytes", 1)
+        for name in sources:
+            reject(name)
+        await_that(lambda: self.waiting_letters() == 3, "the dead letters are stored")
+        set_policy("changed", at_least_once)
+        reject("changed")
+        self.node.await_log("dead_letter.at_risk")  # The waiting queue has at-most-once.
+        sites.await_copy()
+        sites.active.kill()
+        self.assertEqual(len(sites.failover()["emptied_queues"]), 4)  # With "local" and its waiting queue.
 
     def test_copies_count_while_they_are_on_their_way(self):
         self.node = self.enterContext(Node(management=True))
