@@ -23,6 +23,13 @@ constexpr const char* kOwnLinkKeys[] = {"rate-limit",         "workers",        
 constexpr const char* kFixedKeys[] = {
     "dead-letter-exchange", "dead-letter-routing-key", "overflow",
     "max-priority",         "single-active-consumer",  "delivery-limit"};
+// The keys of policies that RabbitMQ only accepts with a plugin.
+constexpr std::pair<const char*, const char*> kPluginKeys[] = {
+    {"federation-upstream", "rabbitmq_federation"},
+    {"federation-upstream-set", "rabbitmq_federation"},
+    {"federation-upstream-pattern", "rabbitmq_federation"},
+    {"shards-per-node", "rabbitmq_sharding"},
+    {"routing-key", "rabbitmq_sharding"}};
 
 // RabbitMQ writes an empty table as a list.
 json::value ArgumentsOfRow(const json::value& row) {
@@ -59,6 +66,7 @@ class RabbitMqAdapter {
     CheckConnectionLimits(all_, &findings_);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
+    WARREN_RETURN_IF_ERROR(DropBindingsOfReservedNames());
     CheckChangedExchanges(theirs);
     return AdaptQueues();
   }
@@ -217,7 +225,8 @@ class RabbitMqAdapter {
 
   // They are not left out, because a queue could then drop messages or lose its mirrors.
   void CheckOperatorKeys(const std::string& subject, const json::value& definition) {
-    for (const char* const key : {"overflow", "ha-mode", "queue-version"}) {
+    for (const char* const key :
+         {"overflow", "ha-mode", "ha-sync-mode", "queue-version", "queue-master-locator"}) {
       if (!rabbit_.IsOlderThan(3, 11) || FieldOf(definition, key).is_null()) continue;
       findings_.Add(kFails, subject, absl::StrCat("RabbitMQ accepts ", key, " only in a policy"));
     }
@@ -249,9 +258,8 @@ class RabbitMqAdapter {
         needed.insert("rabbitmq_federation");
     }
     for (const json::value& policy : ListOf(all_, "policies")) {
-      for (const char* const key : {"federation-upstream", "federation-upstream-set"}) {
-        if (!FieldOf(FieldOf(policy, "definition"), key).is_null())
-          needed.insert("rabbitmq_federation");
+      for (const auto& [key, plugin] : kPluginKeys) {
+        if (!FieldOf(FieldOf(policy, "definition"), key).is_null()) needed.insert(plugin);
       }
     }
     for (const json::value& node : nodes) {
@@ -293,6 +301,28 @@ class RabbitMqAdapter {
           kFails, DescribeObject("exchange", each),
           absl::StrCat("enable the plugin for the type ", TextOf(each, "type"), " in RabbitMQ"));
     }
+    return absl::OkStatus();
+  }
+
+  // An import creates nothing whose name begins with "amq.". RabbitMQ 4 then refuses its bindings.
+  absl::Status DropBindingsOfReservedNames() {
+    WARREN_ASSIGN_OR_RETURN(const json::array listed,
+                            rabbit_.List("/api/exchanges?disable_stats=true"));
+    std::set<std::string> existing;
+    for (const json::value& each : listed) existing.insert(DescribeObject("exchange", each));
+    FilterList(all_, "bindings", [&](const json::value& each) {
+      if (TextOf(each, "destination_type") == "queue" &&
+          TextOf(each, "destination").starts_with("amq."))
+        return false;  // AdaptQueues() names the queue.
+      const std::string source = TextOf(each, "source");
+      if (source != "amq.rabbitmq.event" && source != "amq.rabbitmq.log") return true;
+      const std::string subject = Describe("exchange", TextOf(each, "vhost"), source);
+      if (existing.contains(subject)) return true;
+      findings_.Add(kDiffers, subject,
+                    absl::StrCat("is not enabled in RabbitMQ, so its binding to '",
+                                 TextOf(each, "destination"), "' is not copied"));
+      return false;
+    });
     return absl::OkStatus();
   }
 

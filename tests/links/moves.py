@@ -458,6 +458,9 @@ class RabbitMqTest(MoveTest):
         self.new.ctl("set_policy", "federated", "^q$", '{"federation-upstream-set": "all"}')
         rows = json.loads(self.migrate("back", "--check", "--formatter", "json", code=69).stdout)
         self.assertIn(("fails", "plugin rabbitmq_federation"), [(row["result"], row["subject"]) for row in rows])
+        self.new.ctl("set_policy", "federated", "^q$", '{"federation-upstream-pattern": "a", "shards-per-node": 2}')
+        self.assertEqual(re.findall(r"plugin (rabbitmq_\w+)", self.migrate("back", "--check", code=69).stdout),
+                         ["rabbitmq_federation", "rabbitmq_sharding"])
 
     def test_a_link_that_stops_empties_its_auto_delete_queue(self):
         self.api("POST", "definitions", {"queues": [queue("last", auto_delete=True)]})

@@ -179,6 +179,18 @@ class WarrenTest(VanishingTest):
         self.assertIn("queue 'session' in vhost '/' was unbound here from 'unbound'", warnings[0])
         self.assertEqual(bound(), copies | {("theirs", "session"), ("passing", "session")})
 
+    def test_back_leaves_out_bindings_of_reserved_names(self):
+        self.new.ctl("enable", "rabbitmq_event_exchange", program="rabbitmq-plugins")
+        client = self.connect(self.new)
+        self.queue(client, "audit", "amq.rabbitmq.event")
+        generated = client.ask("queue.declare", {"queue": "", "auto-delete": True}).fields["queue"]
+        for name in ("audit", generated):
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+
+        self.assertIn("its binding to 'audit' is not copied", self.migrate("back").stdout)
+
+        self.assertEqual([row["destination"] for row in self.api("GET", "exchanges/%2F/amq.fanout/bindings/source")], ["audit"])
+
     def test_the_proof_names_later_queues_that_were_lost_here(self):
         names = ("kept", "replaced", "deleted")
         self.migrate("start")
