@@ -24,5 +24,22 @@ TEST(PolicyTurnsTest, OnlyTheVhostOfASlowChangePauses) {
   EXPECT_TRUE(has_turn("a"));
 }
 
+TEST(PolicyTurnsTest, WithoutAQuotaPausesBeginAfterAMinuteOfSlowChanges) {
+  base::ManualClock clock;
+  PolicyTurns turns(&clock);
+  const auto gives_up = [] { return true; };
+  const auto slow = [&] { clock.Advance(absl::Seconds(4)); };
+  const auto count_changes = [&] {
+    int count = 0;
+    while (count < 100 && turns.Run("a", gives_up, slow, PolicyTurns::kCreditWithoutQuota)) ++count;
+    return count;
+  };
+  EXPECT_EQ(count_changes(), 18);
+  clock.Advance(absl::Seconds(10));
+  EXPECT_EQ(count_changes(), 1);
+  clock.Advance(absl::Minutes(9));
+  EXPECT_EQ(count_changes(), 18);
+}
+
 }  // namespace
 }  // namespace warren::management

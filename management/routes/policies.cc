@@ -138,11 +138,10 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
   };
   const std::string& vhost = request.Argument("vhost");
   const bool has_quota = HasDefinitionQuota(context, vhost);
-  const absl::Duration usual_max =
-      has_quota ? PolicyTurns::kUsualTimeMax : PolicyTurns::kUsualTimeWithoutQuotaMax;
+  const absl::Duration credit = has_quota ? absl::ZeroDuration() : PolicyTurns::kCreditWithoutQuota;
   if (request.IsAdministrator() || (!has_quota && context.broker.topology()->vhost_count() == 1)) {
     change();
-  } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change, usual_max)) {
+  } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change, credit)) {
     return Refused(absl::UnavailableError("the request was cancelled; nothing was changed"));
   }
   if (response.status >= 300) return response;
