@@ -57,14 +57,29 @@ const DeclareExchange* DeclaredExchange(const Command& command) {
              : std::get_if<DeclareExchange>(&command);
 }
 
+constexpr uint64_t kStepsOfCall = 2;  // PCRE2 often answers without a step.
+
 // Returns whether the budget suffices for a comparison with each pattern.
 bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view name,
                 PatternBudget* budget) {
-  constexpr uint64_t kStepsOfCall = 2;  // PCRE2 often answers without a step.
   return std::ranges::all_of(patterns, [&](const Pattern* pattern) {
     return budget->Spend(kStepsOfCall) &&
            pattern->Compare(name, budget) != Pattern::Result::kAborted;
   });
+}
+
+constexpr uint64_t kDefaultSteps = 50'000'000;  // For 50,000 names and ten ordinary patterns.
+constexpr size_t kNamesAhead = 1000;  // Otherwise the first names alone take several budgets.
+
+// Returns the steps for a new name in a vhost without a quota. `names` includes that name.
+uint64_t DefaultStepsOfName(std::string_view name, size_t names, size_t patterns) {
+  constexpr size_t kUsualSteps = 64;  // Some vhosts have a policy for each queue.
+  constexpr size_t kStepsOfByte = 16;
+  constexpr uint64_t kSharesOfLongName = 4;
+  const uint64_t share = kDefaultSteps / (names + kNamesAhead);
+  const uint64_t usual = PatternBudget::ForNames(names).left() / names + kUsualSteps * patterns;
+  return std::max(std::min(share, usual),
+                  std::min<uint64_t>(kSharesOfLongName * share, kStepsOfByte * name.size()));
 }
 
 // A change of a policy compares all names with all patterns, and stops the catalog's shard on each
@@ -73,8 +88,6 @@ bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view na
 // `quota_steps` is nullopt for the default.
 bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
                       std::optional<uint64_t> quota_steps) {
-  constexpr uint64_t kDefaultSteps = 20'000'000;
-  const uint64_t steps = quota_steps.value_or(kDefaultSteps);
   const auto* const put = std::get_if<PutPolicy>(&command);
   const auto* const queue = std::get_if<DeclareQueue>(&command);
   const auto* const exchange = DeclaredExchange(command);
@@ -88,23 +101,20 @@ bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
     if (is_replaced && each.policy->pattern == put->policy.pattern) return true;
     if (!is_replaced && each.pattern != nullptr) patterns.push_back(each.pattern.get());
   }
+  const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
   if (added != nullptr) {
-    const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
-    constexpr size_t kNamesAhead = 1000;  // Otherwise the first names alone take several budgets.
-    constexpr size_t kUsualSteps = 64;    // Some vhosts have a policy for each queue.
-    constexpr size_t kFewNames = 2000;
-    constexpr uint64_t kStepsOfFewNames = 20'000;
-    const uint64_t share = steps / (names + kNamesAhead);
-    const uint64_t usual =
-        PatternBudget::ForNames(names).left() / names + kUsualSteps * patterns.size();
-    const uint64_t most = names <= kFewNames ? kStepsOfFewNames : share;
-    PatternBudget budget(quota_steps ? share : std::min(most, usual));
+    PatternBudget budget(quota_steps ? *quota_steps / (names + kNamesAhead)
+                                     : DefaultStepsOfName(*added, names, patterns.size()));
     return CanCompare(patterns, *added, &budget);
   }
   const auto compiled = Pattern::Compile(put->policy.pattern);
   if (!compiled.ok()) return true;  // The command is refused for that.
   patterns.push_back(compiled->get());
-  PatternBudget budget(steps);
+  // Applying the command checks this bound anyway, which saves a pass over the names.
+  const uint64_t most =
+      PatternBudget::ForNames(names).left() + kStepsOfCall * patterns.size() * names;
+  if (!quota_steps && most <= kDefaultSteps) return true;
+  PatternBudget budget(quota_steps.value_or(kDefaultSteps));
   const auto fits = [&](const auto& each) { return CanCompare(patterns, each.first, &budget); };
   return std::all_of(vhost.queues.begin(), vhost.queues.end(), fits) &&
          std::all_of(vhost.exchanges.begin(), vhost.exchanges.end(), fits);

@@ -141,10 +141,13 @@ class DefinitionBytesTest(TenantCase):
     def test_the_default_bounds_the_steps_of_all_names_together(self):
         self.start()
         self.node.api("POST", "/definitions/own", {
-            "exchanges": [{"name": f"x{number}", "type": "direct", "durable": True} for number in range(9000)]})
+            "exchanges": [{"name": f"x{number}", "type": "direct", "durable": True} for number in range(24_000)]})
         self.put("/policies/own/p", {"pattern": "(?=a)a*?(?=b)", "definition": {"alternate-exchange": "x"}})
         self.assertIn(QUOTA, str(self.put(f"/exchanges/own/{'a' * 47}", {"type": "fanout"})))
-        self.assertEqual(self.put(f"/exchanges/own/{'a' * 20}", {"type": "fanout"})[0], 201)
+        self.assertEqual(self.put(f"/exchanges/own/{'a' * 35}", {"type": "fanout"})[0], 201)
+        # A long name with an ordinary pattern needs more than its share.
+        self.put("/policies/own/p", {"pattern": "^(?!.*(dlq|retry|error))", "definition": {"alternate-exchange": "x"}})
+        self.assertEqual(self.put(f"/exchanges/own/{'orders.' * 36}", {"type": "fanout"})[0], 201)
 
     def test_replicas_with_different_memory_agree(self):
         nodes = Cluster("ab", definitions=DEFINITIONS, management=True)
