@@ -1,4 +1,6 @@
 // Decides whether the consumers of auto-delete queues may move, and waits until they may.
+#include <algorithm>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <thread>
@@ -66,6 +68,26 @@ absl::StatusOr<std::set<std::string>> ReadQueuesAtRisk(const OldCluster& old) {
   return names;
 }
 
+bool HasLastConsumer(const OldQueue& queue) { return queue.is_auto_delete && queue.consumers == 1; }
+
+// Returns the lengths of the queues with messages that only their links keep.
+absl::StatusOr<std::map<std::string, uint64_t>> ReadHeldBacklogs(const OldCluster& old) {
+  WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
+  std::map<std::string, uint64_t> backlogs;
+  for (const OldQueue& queue : queues) {
+    if (!HasLastConsumer(queue) || !IsBacklogAtRisk(old, queue)) continue;
+    backlogs[Describe("queue", queue.vhost, queue.name)] =
+        queue.ready.value_or(0) + queue.unacked.value_or(0);
+  }
+  // RabbitMQ does not list consumers if its statistics are disabled.
+  const boost::json::array consumers = old.List("/api/consumers").value_or(boost::json::array());
+  for (const boost::json::value& each : consumers) {
+    if (!absl::StrContains(TextOf(each, "consumer_tag"), kMigrationName))
+      backlogs.erase(DescribeObject("queue", FieldOf(each, "queue")));
+  }
+  return backlogs;
+}
+
 }  // namespace
 
 // Only a consumer keeps RabbitMQ from deleting the queue, and each consumer ends with its
@@ -93,31 +115,36 @@ absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* finding
   return absl::OkStatus();
 }
 
-// A link that stops first empties the queue that only it keeps, but not if it makes no progress.
+// A link that stops first empties the queue that only it keeps, but gives up if it makes no
+// progress. So this waits while such a backlog shrinks: the room here may not suffice for all of
+// it.
 absl::Status RequireReversibleLinks(const Migration& migration) {
   const OldCluster& old = migration.old();
-  if (!migration.is_started() || migration.direction() != Migration::Direction::kIn)
+  if (!migration.is_started() || migration.direction() != Migration::Direction::kIn ||
+      old.is_warren())
     return absl::OkStatus();
-  std::map<std::string, std::string> errors;
-  WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
-  if (errors.empty() || old.is_warren()) return absl::OkStatus();
-  std::this_thread::sleep_for(kStatisticsAgeMax);  // The backlog may all be unacknowledged.
-  // RabbitMQ does not list consumers if its statistics are disabled.
-  const boost::json::array consumers = old.List("/api/consumers").value_or(boost::json::array());
-  for (const boost::json::value& each : consumers) {
-    if (!absl::StrContains(TextOf(each, "consumer_tag"), kMigrationName))
-      errors.erase(DescribeObject("queue", FieldOf(each, "queue")));
-  }
   WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
-  for (const OldQueue& queue : queues) {
-    const auto error = errors.find(Describe("queue", queue.vhost, queue.name));
-    if (error == errors.end() || queue.consumers > 1 || !IsBacklogAtRisk(old, queue)) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", error->first,
-                     " with its messages, because its link cannot move them here (", error->second,
-                     "). Make room here, or start a consumer of it there"));
-  }
-  return absl::OkStatus();
+  if (std::ranges::none_of(queues, HasLastConsumer)) return absl::OkStatus();
+  std::map<std::string, uint64_t> before;  // 0 once a backlog has not shrunk.
+  return migration.Await([&]() -> absl::StatusOr<std::string> {
+    std::this_thread::sleep_for(kStatisticsAgeMax);  // The backlog may all be unacknowledged.
+    WARREN_ASSIGN_OR_RETURN(const auto backlogs, ReadHeldBacklogs(old));
+    std::map<std::string, std::string> errors;
+    WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
+    std::string pending;
+    for (const auto& [queue, count] : backlogs) {
+      if (errors.contains(queue)) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", queue,
+                         " with its messages, because its link cannot move them here (",
+                         errors[queue], "). Make room here, or start a consumer of it there"));
+      }
+      const bool shrinks = !before.contains(queue) || count < before[queue];
+      before[queue] = shrinks ? count : 0;
+      if (shrinks) pending = absl::StrCat("the link to empty the auto-delete ", queue);
+    }
+    return migration.call().Has("check") ? "" : pending;
+  });
 }
 
 absl::Status AwaitAutoDeleteQueues(const Migration& migration) {

@@ -179,18 +179,6 @@ class WarrenTest(VanishingTest):
         self.assertIn("queue 'session' in vhost '/' was unbound here from 'unbound'", warnings[0])
         self.assertEqual(bound(), copies | {("theirs", "session"), ("passing", "session")})
 
-    def test_back_leaves_out_bindings_of_reserved_names(self):
-        self.new.ctl("enable", "rabbitmq_event_exchange", program="rabbitmq-plugins")
-        client = self.connect(self.new)
-        self.queue(client, "audit", "amq.rabbitmq.event")
-        generated = client.ask("queue.declare", {"queue": "", "auto-delete": True}).fields["queue"]
-        for name in ("audit", generated):
-            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
-
-        self.assertIn("its binding to 'audit' is not copied", self.migrate("back").stdout)
-
-        self.assertEqual([row["destination"] for row in self.api("GET", "exchanges/%2F/amq.fanout/bindings/source")], ["audit"])
-
     def test_the_proof_names_later_queues_that_were_lost_here(self):
         names = ("kept", "replaced", "deleted")
         self.migrate("start")
@@ -338,6 +326,18 @@ class RabbitMqTest(WarrenTest):
                     self.old.api("DELETE", f"/{kind}/%2F/{each['name']}")
         self.new = self.start_node("new")
 
+    def test_back_leaves_out_bindings_of_reserved_names(self):
+        self.new.ctl("enable", "rabbitmq_event_exchange", program="rabbitmq-plugins")
+        client = self.connect(self.new)
+        self.queue(client, "audit", "amq.rabbitmq.event")
+        generated = client.ask("queue.declare", {"queue": "", "auto-delete": True}).fields["queue"]
+        for name in ("audit", generated):
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+
+        self.assertIn("its binding to 'audit' is not copied", self.migrate("back").stdout)
+
+        self.assertEqual([row["destination"] for row in self.api("GET", "exchanges/%2F/amq.fanout/bindings/source")], ["audit"])
+
     def test_a_blocked_link_that_keeps_a_backlog_is_not_reversed(self):
         bodies = {b"%01000d" % number for number in range(300)}
         self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 100000}')
@@ -359,6 +359,21 @@ class RabbitMqTest(WarrenTest):
         self.consume(self.old, "held", prefetch=1)
         self.migrate("abort")
         self.assertEqual(len(bodies - set(self.drain(self.old, "held"))), 1)  # The consumer has it.
+
+    def test_a_link_that_will_be_blocked_is_not_reversed(self):
+        bodies = {b"%01000d" % number for number in range(900)}
+        self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 600000, "max-message-rate": 50}')
+        self.api("POST", "definitions", {"queues": [queue("held", auto_delete=True)]})
+        first = self.consume(self.old, "held", prefetch=1)
+        self.migrate("start")
+        self.fill(self.old, "held", sorted(bodies))
+        first.close()
+
+        self.assertIn("would delete the auto-delete queue 'held'", self.migrate("abort", code=69).stderr)
+
+        self.new.ctl("clear_vhost_limits")
+        self.migrate("abort")
+        self.assertEqual(set(self.drain(self.old, "held")), bodies)
 
     def test_the_proof_names_an_auto_delete_queue_that_ended_with_its_paused_link(self):
         self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
