@@ -455,6 +455,7 @@ class RabbitMqTest(MoveTest):
         self.check_an_expired_queue_gets_its_bindings_again()
 
     def test_back_names_the_plugin_that_a_policy_needs(self):
+        await_that(lambda: self.api("GET", "nodes")[0].get("enabled_plugins"), "RabbitMQ has its first statistics")
         self.new.ctl("set_policy", "federated", "^q$", '{"federation-upstream-set": "all"}')
         rows = json.loads(self.migrate("back", "--check", "--formatter", "json", code=69).stdout)
         self.assertIn(("fails", "plugin rabbitmq_federation"), [(row["result"], row["subject"]) for row in rows])
