@@ -29,6 +29,8 @@ namespace api = admin::v1;
 constexpr char kUnusedAutoDelete[] =
     "is an auto-delete queue without consumers, so it stays and can grow: delete it unless a "
     "consumer will use it";
+constexpr char kWaitingLetters[] =
+    "its dead letters waited for a quota: those that have left count in the queues they went to";
 
 // Returns the users that this node only admits from its own machine.
 absl::StatusOr<std::set<std::string>> ReadLoopbackUsers(Node& node) {
@@ -318,6 +320,10 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
       continue;
     }
     if (total.source) row.set_left(*total.source);
+    if (key.second.starts_with("amq.dead-letters-")) {
+      row.set_note(kWaitingLetters);  // No link moves them, so its totals cannot add up.
+      continue;
+    }
     const std::string doubt = continuity_.Doubt(key, counts);
     if (!doubt.empty()) {
       row.set_note(absl::StrCat("messages may be missing: ", doubt));

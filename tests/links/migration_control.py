@@ -10,6 +10,7 @@ from tests.harness import runner
 from tests.harness.waiting import await_that
 from tests.links import migration
 from tests.links.migration import PASSWORD, USER, policy, queue
+from tests.links.moves import binding, exchange
 
 MAKER = ("maker", "maker-password")
 UPSTREAM = "/parameters/federation-upstream/%2F/warren-migration"
@@ -155,6 +156,28 @@ class ControlTest(migration.MigrationTest):
 
         self.assertEqual([bool(row["note"]) for row in rows], [False, True, True], rows)
         self.assertEqual([row["dropped"] if isinstance(row.get("dropped"), int) else None for row in rows], [0, None, 2])
+
+    def test_the_proof_claims_no_loss_of_dead_letters_that_waited_for_a_quota(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "exchanges": [exchange("dead")], "queues": [queue("work", dead_letter_exchange="dead"), queue("a"), queue("b")],
+            "bindings": [binding("dead", "a"), binding("dead", "b")]}))
+        self.fill(self.new, "work", [b"x" * 100_000])
+        await_that(lambda: self.new.attempt("set_vhost_limits", '{"max-stored-bytes": 1}').returncode == 0, "a quota")
+        consumer = self.new.client()
+        frame = consumer.ask("basic.get", {"queue": "work"})
+        consumer.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: any(row.get("messages_dlx") for row in self.new.api("GET", "/queues")[1]), "the letter waits")
+        consumer.close()
+        self.migrate("back")
+        self.await_clients_gone()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            finish = pool.submit(self.migrate, "finish", "--formatter", "json")
+            await_that(lambda: finish.done() or "drain" in json.dumps(self.parameters()), "finish has read the lengths")
+            self.new.ctl("clear_vhost_limits")
+            rows = json.loads(finish.result().stdout)["queues"]
+
+        self.assertEqual([row for row in rows if row.get("dropped") or "expired" in row["note"]], [])
+        self.assertEqual([len(self.drain(self.old, name)) for name in "ab"], [1, 1])
 
     def test_one_vhost_finishes_with_a_proof_while_others_are_in_use(self):
         self.api("POST", "definitions", {"vhosts": [{"name": "busy"}, {"name": "later"}],
