@@ -16,6 +16,7 @@
 
 #include "base/notification.h"
 #include "base/status_macros.h"
+#include "broker/dead_letters/waiting_queue.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/sites/site_host.h"
@@ -400,6 +401,9 @@ class Restoring {
   // sequence below the window has been stored.
   absl::Status AppendToQueue(const std::string& name) {
     const base::Bytes producer = broker::ProducerId(broker::ProducerOwner(), name);
+    const bool takes_letters =  // With another reason, a retry loop would look like a cycle.
+        broker::IsWaitingQueue(*queue_) &&
+        broker_.topology()->settings().protocol >= replication::kProtocolTenants;
     std::vector<BatchPublisher::Copy> copies;
     for (const AppendedMessages::Message& each : step_.append().messages()) {
       const base::Bytes content = base::Bytes::Copy(each.content());
@@ -408,6 +412,7 @@ class Restoring {
       if (each.has_priority()) message.priority = static_cast<queue::Priority>(each.priority());
       if (each.has_ttl_us()) message.ttl = std::min(each.ttl_us(), queue::kCommandOrdinalMax);
       message.delay = std::min(each.delay_us(), queue::kCommandOrdinalMax);
+      if (takes_letters && message.delay == 0) message.death = queue::DeathReason::kRejected;
       message.size = each.size();
       message.persistent = each.persistent();
       if (each.deduplication_id().size() > queue::kDeduplicationIdBytesMax)

@@ -55,6 +55,7 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
     record.expires = {};
     if (message.persistent) persistent_tally_ += {1, message.size};
     ApplyStrategy(messages_.Append(record, now_), *message.death, DeadLetterStrategy::kAtLeastOnce);
+    if (message.producer.has_value()) producers_.Store(*message.producer, config_.producers);
     return Refusal::kNone;
   }
   if (message.delay == 0 && MustRefuseForLength(message.size)) {

@@ -42,7 +42,7 @@ cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source) {
                        {"x-dead-letter-exchange", source.dead_letter.exchange},
                        {"x-dead-letter-strategy", is_confirmed ? "at-least-once" : "at-most-once"},
                        {"x-overflow", "reject-publish"},
-                       {"x-message-ttl", 0},  // A restore may append letters as ordinary messages.
+                       {"x-message-ttl", 0},  // An ordinary message would stay for ever.
                        {"x-expires", kWaitingQueueExpiresMs}};
   if (source.dead_letter.routing_key)
     command.arguments.Set(kKeyArgument, *source.dead_letter.routing_key);

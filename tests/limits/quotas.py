@@ -375,6 +375,28 @@ class DeadLetterQuotasTest(QuotaCase):
         sites.active.kill()
         self.assertEqual(len(sites.failover()["emptied_queues"]), 4)  # With "local" and its waiting queue.
 
+    def test_an_appended_letter_continues_its_retry_loop(self):
+        self.node = self.enterContext(Node(management=True))
+        client, backup = self.client(), self.node.folder / "backup"
+        self.declare("work", dead_letter_exchange="amq.fanout")
+        self.declare("audit")
+        client.ask("queue.declare", {"queue": "retry", "durable": True, "arguments": {
+            "x-message-ttl": Value("l", 0), "x-dead-letter-exchange": Value("S", "")}})
+        for name in ("retry", "audit"):
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.client().publish_confirmed("work", [BODY])
+        self.limit("max-stored-bytes", 1)
+        frame = client.ask("basic.get", {"queue": "work"})
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(self.waiting_letters, "the dead letter waits")
+        self.node.ctl("backup", backup)
+        self.limit("max-stored-bytes", -1)
+        await_that(lambda: client.take_all("work"), "the original returns", 2 * TIMEOUT)
+
+        self.node.ctl("restore", backup, "--append")
+
+        await_that(lambda: client.take_all("work"), "the appended letter returns")
+
     def test_copies_count_while_they_are_on_their_way(self):
         self.node = self.enterContext(Node(management=True))
         self.limit("max-stored-bytes", 20 * QUOTA)
