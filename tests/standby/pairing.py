@@ -64,7 +64,12 @@ class RestartTest(PairTest):
         await_that(lambda: is_raised(east), east.log)
         publish(sites.east, "q", numbers(10, 20))
         sites.await_copy()
-        sites.switchover()
+        ended = west.attempt("standby", "switchover")
+        if ended.returncode != 0:  # The flow begins again up to a second after the upgrade.
+            self.assertIn("the active site has been upgraded", ended.stderr)
+            sites.await_copy()
+            west.ctl("standby", "switchover")
+        sites.exchange_roles()
         self.assertEqual(bodies_of(take(sites.west, "q")), numbers(20))
 
 
