@@ -61,7 +61,7 @@ class ExchangeLink final : public links::LinkLogic {
   const Upstream& upstream() const { return data_->upstream; }
   std::string ExchangeName(char suffix) const { return UpstreamExchangeName(queue_, suffix); }
 
-  // What happens to the internal exchange with the other suffix. It is deleted only if it exists:
+  // The set-up deletes the internal exchange with the other suffix only if that exchange exists:
   // a deletion that is executed late would hit the exchange of a later set-up.
   enum class Other : uint8_t { kLeave, kDelete };
 

@@ -68,7 +68,7 @@ struct Selection {
   // set or a pattern.
   bool is_complete = true;
 };
-// What the selections of all policies of a vhost share.
+// State that all policies of a vhost share while they select their upstreams.
 struct VhostSelection {
   std::map<std::string, absl::StatusOr<cluster::UpstreamKeys>> parsed;  // By name.
   // The links of all vhosts wait for the patterns, after each change of the definitions.

@@ -17,9 +17,9 @@ constexpr std::array<std::string_view, 8> kReservedNamePrefixes = {
     "internal:", "ldap:",    "http:",    "oauth2:",
     "oauth2/",   "restore ", "standby ", cluster::kHoldingUserPrefix};
 
-// Returns whether the user must not go by this name. Nobody knows which names an external backend
-// has, so only one of them can have the plain ones. An internal user without a password and without
-// permissions only holds the limits of external users.
+// Returns whether the user must not go by this name. Warren cannot list the users of an external
+// backend, so only one such backend has plain names. An internal user without a password and
+// without permissions only holds the limits of external users.
 bool IsNameTaken(const UserIdentity& user, std::string_view name, const NameScope& scope) {
   if (user.is_internal()) return false;
   const std::string_view owner = scope.backend_of_plain_names;

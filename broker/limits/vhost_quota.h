@@ -26,7 +26,7 @@ namespace warren::broker {
 
 class QuotaCharge;
 
-// What the quotas of all vhosts of a node share.
+// State that the quotas of all vhosts of a node share.
 struct QuotaContext {
   const base::Clock* clock = nullptr;
   // Called on any thread if other nodes should learn about the vhost at once. May be null.
