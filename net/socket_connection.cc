@@ -321,8 +321,9 @@ void SocketConnection::Write() {
     }
   }
   if (written == 0) return;
-  // The rest is written in a later turn, when the socket is writable.
-  if (!out_.empty()) waits_for_writing_ = true;
+  // The rest is written in a later turn, when the socket is writable. At the limit of a turn, the
+  // conversation may have more although `out_` is empty.
+  if (!out_.empty() || written >= kWriteBytesMax) waits_for_writing_ = true;
   shard_->counters_.sent_bytes.fetch_add(written, std::memory_order_relaxed);
   conversation_->OnWritten(written, out_.size());
 }

@@ -70,6 +70,15 @@ TEST(SocketConnectionTest, ExcessOutputIsSentLater) {
   sender.join();
 }
 
+// A turn then reaches its limit with nothing left in the connection's own buffer.
+TEST(SocketConnectionTest, OutputInSmallPiecesReachesASilentClient) {
+  TestServer server({}, std::nullopt);
+  TestClient client(server.port());
+  ASSERT_TRUE(client.Send("flood\n"));
+  constexpr size_t kBytes = 6 + (16 << 20);
+  EXPECT_EQ(client.Receive(kBytes).size(), kBytes);
+}
+
 TEST(SocketConnectionTest, PausedConversationGetsNoInput) {
   TestServer server({}, std::nullopt);
   TestClient client(server.port());

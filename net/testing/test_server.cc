@@ -50,6 +50,9 @@ class Echo final : public Conversation {
   }
   void TakeOutput(base::BytesChain* out, size_t) override {
     out->Append(std::exchange(output_, {}));
+    if (pieces_left_ == 0) return;
+    --pieces_left_;
+    out->Append(base::Bytes::Copy(std::string(4096, 'f')));
   }
   bool WantsToRead() const override { return reads_ && !is_over_; }
   bool IsBlocked() const override { return is_blocked_; }
@@ -71,6 +74,7 @@ class Echo final : public Conversation {
       output_.Append(base::Bytes::Copy(text));
       return;
     }
+    if (line == "flood\n") pieces_left_ = 4096;
     if (line == "open\n") is_open_ = true;
     if (line == "bye\n") is_over_ = true;
     if (line == "hush\n" || line == "block\n") {
@@ -93,6 +97,7 @@ class Echo final : public Conversation {
   ConversationPort* const port_;
   const base::MonotonicTime deadline_;
   base::BytesChain output_;
+  size_t pieces_left_ = 0;
   bool reads_ = true;
   bool is_blocked_ = false;
   bool is_over_ = false;

@@ -24,6 +24,7 @@ namespace warren::net {
 //   hush     echoed; stops reading until `wake` is called
 //   block    like hush, and IsBlocked() is true
 //   open     echoed; completes the handshake: IsOpen() is true
+//   flood    echoed, and followed by 16 MiB, of which each TakeOutput() has 4 KiB
 //   #N       followed by N bytes; the server waits for all of them, and answers with N
 struct EchoWorld {
   absl::Mutex mutex;
