@@ -5,6 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+
 namespace warren::operations {
 namespace {
 
@@ -21,6 +23,32 @@ void SetUnknown(uint64_t unknown_queues, uint64_t known_queues, QueueTotals* tot
   if (known_queues == 0) *totals = {};
   totals->unknown_queues = unknown_queues;
   for (Counter& each : totals->lengths) each.set_is_rate_unknown(true);
+}
+
+// Adds the samples of `part` to `bounds`. An unknown sample counts as 0.
+void AddToLowerBounds(const Counters& part, Counters* bounds) {
+  for (const Counter& each : part) {
+    if (each.times().empty()) continue;
+    Counter known = each;
+    for (int64_t& sample : *known.mutable_samples()) sample = std::max<int64_t>(sample, 0);
+    Add(known, &CounterNamed(known.name(), bounds));
+  }
+}
+
+// A node takes its samples with it when it stops, so all earlier sums become unknown. For each
+// length with unknown samples, adds the counter NAME_at_least with the sums of the known queues.
+void PutLowerBounds(Counters bounds, Counters* lengths) {
+  for (Counter& bound : bounds) {
+    const auto length = absl::c_find_if(
+        *lengths, [&bound](const Counter& each) { return each.name() == bound.name(); });
+    if (length == lengths->end() || !absl::c_linear_search(length->samples(), kUnknownSample))
+      continue;
+    bound.set_name(bound.name() + "_at_least");
+    bound.set_value(length->value());
+    bound.set_is_rate_unknown(true);
+    bound.clear_complete_since();
+    *lengths->Add() = std::move(bound);
+  }
 }
 
 // The censuses of all nodes. The nodes take theirs at slightly different times, so they may
@@ -87,21 +115,25 @@ class ClusterCensus {
 QueueTotals TotalsOfCluster(const Report& report) {
   if (report.nodes().empty()) return {};
   QueueTotals totals = Zero();
+  Counters bounds;
   ClusterCensus census;
   bool has_census = true;
   for (const reports::Node& node : report.nodes()) {
     Add(node.lengths(), &totals.lengths);
+    AddToLowerBounds(node.lengths(), &bounds);
     totals.consumers = totals.consumers.value_or(0) + node.consumers();
     has_census = has_census && node.census_size() == 2;
     if (has_census) census.Add(node.census(0), node.census(1));
   }
   if (has_census) census.Mark(&totals);
+  PutLowerBounds(std::move(bounds), &totals.lengths);
   return totals;
 }
 
 QueueTotals TotalsOfVhosts(const QueueFigures& figures, const ExpectedQueues& expected,
                            absl::Span<const broker::VhostView* const> vhosts) {
   QueueTotals totals = Zero();
+  Counters bounds;
   uint64_t known = 0;
   uint64_t unknown = 0;
   const auto add = [&](const broker::QueuePointer& queue) {
@@ -118,6 +150,7 @@ QueueTotals TotalsOfVhosts(const QueueFigures& figures, const ExpectedQueues& ex
       sum.set_value(sum.value() + value);
     }
     Add(state->trends(), &totals.lengths);
+    AddToLowerBounds(state->trends(), &bounds);
     totals.consumers = totals.consumers.value_or(0) + state->consumers();
   };
   for (const broker::VhostView* const vhost : vhosts) vhost->ForEachQueue(add);
@@ -131,6 +164,7 @@ QueueTotals TotalsOfVhosts(const QueueFigures& figures, const ExpectedQueues& ex
     UpdateAverages(&length);
   }
   SetUnknown(unknown, known, &totals);
+  PutLowerBounds(std::move(bounds), &totals.lengths);
   return totals;
 }
 

@@ -55,6 +55,9 @@ TEST(QueueTotalsTest, SamplesThatLackAQueueAreUnknown) {
   EXPECT_EQ(totals.unknown_queues, 0U);
   EXPECT_THAT(totals.lengths[0].samples(),
               ElementsAre(6003, kUnknownSample, kUnknownSample, kUnknownSample, 3));
+  ASSERT_EQ(totals.lengths.size(), 4);
+  EXPECT_EQ(totals.lengths[3].name(), "messages_at_least");
+  EXPECT_THAT(totals.lengths[3].samples(), ElementsAre(6003, 3, 3, 3, 3));
 }
 
 TEST(QueueTotalsTest, QueueThatReturnsIsNoGrowth) {

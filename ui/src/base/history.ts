@@ -58,21 +58,37 @@ export type Points = Map<number, number | null>;
 export interface Series {
   points: Points;
   now: number | undefined;
-  completeSince?: number; // Of a sum: earlier points lack a node that has restarted since.
+  partial: Points; // Lower bounds of a sum that lacks a node or a queue, for times without a point.
 }
+
+// Adds a gap for each missing time. `known` is sorted by time.
+function withGaps(known: [time: number, value: number | null][], step: number): Points {
+  const points: Points = new Map();
+  let last = Infinity;
+  for (const [time, value] of known) {
+    for (let gap = last + step * 1000; gap < time; gap += step * 1000) points.set(gap, null);
+    points.set(time, value);
+    last = time;
+  }
+  return points;
+}
+
+// Replaces the values of the other times by gaps.
+const only = (points: Points, isWanted: (time: number) => boolean): Points =>
+  new Map([...points].map(([time, value]) => [time, isWanted(time) ? value : null]));
+
+// A lower bound of 0 says nothing, so it is a gap.
+const boundsOf = (sums: Points, whole: Points): Points =>
+  only(sums, (time) => sums.get(time) !== 0 && typeof whole.get(time) !== "number");
 
 // Returns the samples of a value in an API response. `path`: the value's field. `step`: the seconds between two
 // samples. The server leaves out the samples that it does not know.
 export function pointsOf(row: unknown, path: string, step: number): Points {
   const samples: Row[] = field(row, `${path}_details.samples`) ?? []; // Newest first.
-  const points: Points = new Map();
-  let last = Infinity;
-  for (const { timestamp, sample } of [...samples].reverse()) {
-    for (let time = last + step * 1000; time < timestamp; time += step * 1000) points.set(time, null);
-    points.set(timestamp, sample);
-    last = timestamp;
-  }
-  return points;
+  return withGaps(
+    [...samples].reverse().map(({ timestamp, sample }) => [timestamp, sample]),
+    step,
+  );
 }
 
 // Returns the rates of a counter, per second. A counter becomes smaller when a node restarts; the rate of such
@@ -88,16 +104,42 @@ export function perSecond(counter: Points): Points {
   );
 }
 
-export const valuesOf = (row: unknown, path: string, ranges = OBJECT_RANGES): Series => ({
-  points: pointsOf(row, path, rangeOf(ranges).step),
-  now: field(row, path),
-});
+export function valuesOf(row: unknown, path: string, ranges = OBJECT_RANGES): Series {
+  const { step } = rangeOf(ranges);
+  const points = pointsOf(row, path, step);
+  return {
+    points,
+    partial: boundsOf(pointsOf(row, `${path}_at_least`, step), points),
+    now: field(row, path),
+  };
+}
 
-export const ratesOf = (row: unknown, path: string, ranges = OBJECT_RANGES): Series => ({
-  points: perSecond(pointsOf(row, path, rangeOf(ranges).step)),
-  now: field(row, `${path}_details.rate`),
-  completeSince: field(row, `${path}_details.complete_since`),
-});
+// `lacksNode`: the counter is a sum over the nodes, and one of them does not answer.
+export function ratesOf(row: unknown, path: string, ranges = OBJECT_RANGES, lacksNode = false): Series {
+  const rates = perSecond(pointsOf(row, path, rangeOf(ranges).step));
+  const since: number = field(row, `${path}_details.complete_since`) ?? 0;
+  const points = only(rates, (time) => !lacksNode && time > since);
+  return { points, partial: boundsOf(rates, points), now: field(row, `${path}_details.rate`) };
+}
+
+// A node takes its samples with it when it stops. Adds the points of `series` to `memory`, and returns the series
+// with all points of the range that were ever known.
+export function recall(series: Series, memory: Map<number, number>, { age, step }: Range): Series {
+  const fresh = [...series.points.keys(), ...series.partial.keys()];
+  if (fresh.some((time) => time % (step * 1000) !== 0)) return series; // The response is for another range.
+  for (const [time, value] of series.points) {
+    // The past does not change: a smaller value lacks a node that has restarted.
+    if (value !== null) memory.set(time, Math.max(value, memory.get(time) ?? 0));
+  }
+  const begin = (fresh.length > 0 ? Math.max(...fresh) : Date.now()) - age * 1000;
+  for (const time of memory.keys()) if (time < begin) memory.delete(time);
+  const times = [...new Set([...fresh, ...memory.keys()])].sort((a, b) => a - b);
+  const points = withGaps(
+    times.map((time) => [time, memory.get(time) ?? null]),
+    step,
+  );
+  return { ...series, points, partial: boundsOf(series.partial, points) };
+}
 
 // Converts lines to uPlot's format: a list of times, and a list of values for each line.
 export function align(lines: Points[]): [number[], ...(number | null)[][]] {

@@ -2,6 +2,7 @@
 import { computed, signal } from "@preact/signals";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { LiveEvent } from "./event_stream";
+import { plural } from "./format";
 import { load, Refusal, unwrap, type Loaded } from "./http";
 import { isWatched, watch } from "./stream";
 
@@ -47,6 +48,10 @@ const missingByUse = signal(new Map<symbol, string>());
 export const missingNodes = computed(() =>
   [...new Set([...missingByUse.value.values()].flatMap((nodes) => nodes.split(", ")))].sort(),
 );
+
+// Returns the note for a sum over the nodes, if one of them does not answer.
+export const lackOfNodes = () =>
+  missingNodes.value.length > 0 ? `without ${plural(missingNodes.value.length, "node")}` : undefined;
 
 function setMissing(use: symbol, nodes?: string | null) {
   if ((missingByUse.peek().get(use) ?? "") === (nodes ?? "")) return;

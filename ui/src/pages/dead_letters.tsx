@@ -2,11 +2,12 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { api, command, type Call } from "../base/call";
 import { reasonText } from "../base/deaths";
-import { count, plural, time } from "../base/format";
+import { count, listed, plural, time } from "../base/format";
 import { send } from "../base/http";
 import type { Json, Row } from "../base/json";
 import { refresh, useLive } from "../base/live";
 import { Fold, Loading, Problem, QueueLink } from "../parts/bits";
+import { ask } from "../parts/dialog";
 import { Choice, Text, useForm } from "../parts/form";
 import { Script } from "../parts/script";
 import { LocalTable, type Column } from "../parts/table";
@@ -119,24 +120,65 @@ const columnsOf = (vhost: string): Column[] => [
   { label: "Last", isMinor: true, field: "last_time", number: true, format: time },
 ];
 
+const TARGETS_MAX = 5; // That a confirmation names.
+
+// Says where the dead letters of `groups` go, and how fast.
+function Consequences({
+  groups,
+  filter,
+  isComplete,
+}: {
+  groups: Row[];
+  filter: Filter;
+  isComplete: boolean;
+}) {
+  const all = [...new Set(groups.map((group) => group.queue as string))];
+  const targets = all.slice(0, TARGETS_MAX);
+  if (all.length > TARGETS_MAX) targets.push(plural(all.length - TARGETS_MAX, "other queue"));
+  if (!isComplete && !filter.queue) targets.push("any queue that the uncounted messages came from");
+  return (
+    <>
+      <p class="name">
+        The messages return to {filter.queue || listed(targets)},{" "}
+        {filter.rate ? `at ${filter.rate} per second` : "as fast as possible"}. This cannot be undone.
+      </p>
+      {!filter.limit && <p>This includes dead letters that have arrived since they were counted.</p>}
+    </>
+  );
+}
+
 function Redrive({ place, scan }: { place: Place; scan: Row }) {
   const form = useForm<Filter>({ queue: "", reason: "", limit: "", rate: "" });
   const { progress, start, stop, isBusy } = useRedrive();
   const groups: Row[] = scan.groups;
   const choices = (name: "queue" | "reason") => [...new Set(groups.map((group) => group[name] as string))];
   const filter = form.values;
-  const matching = groups
-    .filter((group) => [group.queue, ""].includes(filter.queue) && [group.reason, ""].includes(filter.reason))
-    .reduce((sum, group) => sum + group.count, 0);
+  const selected = groups.filter(
+    (group) => [group.queue, ""].includes(filter.queue) && [group.reason, ""].includes(filter.reason),
+  );
+  const matching = selected.reduce((sum, group) => sum + group.count, 0);
   const expected = scan.is_complete ? Math.min(matching, Number(filter.limit || Infinity)) : undefined;
   const call = callOf(place, filter);
+  const button = `Redrive ${expected === undefined ? "messages" : plural(expected, "message")}`;
+  const submit = (event: Event) => {
+    event.preventDefault();
+    const isAll = !filter.queue && !filter.reason && !filter.limit;
+    ask({
+      title: `Redrive ${isAll ? "all" : "the selected"} dead letters in ${place.queue}?`,
+      text: <Consequences groups={selected} filter={filter} isComplete={scan.is_complete} />,
+      button,
+      isHarmless: !isAll,
+      call,
+      start: () => void start(call, expected),
+    });
+  };
   // A choice stays in its list when its last dead letter has left.
   const options = (name: "queue" | "reason") =>
     [...new Set([...choices(name), filter[name]])].filter(Boolean);
   return (
     <>
       {(groups.length > 0 || !scan.is_complete) && (
-        <form class="action" onSubmit={(event) => (event.preventDefault(), void start(call, expected))}>
+        <form class="action" onSubmit={submit}>
           <fieldset class="fields" disabled={isBusy}>
             <Choice
               form={form}
@@ -158,7 +200,7 @@ function Redrive({ place, scan }: { place: Place; scan: Row }) {
           </fieldset>
           <footer>
             <button class="primary" disabled={isBusy || expected === 0}>
-              Redrive {expected === undefined ? "messages" : plural(expected, "message")}
+              {button}…
             </button>
             {isBusy && (
               <button type="button" disabled={progress?.state === "stopping"} onClick={stop}>

@@ -2,7 +2,7 @@ import { api, command, type Call } from "../base/call";
 import { rate, short } from "../base/format";
 import { OBJECT_RANGES, ratesOf, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
-import { useLive } from "../base/live";
+import { lackOfNodes, useLive } from "../base/live";
 import { go, list, to } from "../base/route";
 import { Arguments, toObject, type Entry } from "../parts/arguments";
 import { Badge, ExchangeLink, Facts, Fold, NotLoaded, Panel, Problem, Values } from "../parts/bits";
@@ -183,16 +183,17 @@ export function Exchange({ vhost, name: given }: { vhost: string; name: string }
         <Panel>
           <Chart
             title="Messages per second"
+            note={lackOfNodes()}
             lines={[
               {
                 label: "published here",
                 color: "--line-1",
-                ...ratesOf(exchange, "message_stats.publish_in"),
+                ...ratesOf(exchange, "message_stats.publish_in", OBJECT_RANGES, Boolean(lackOfNodes())),
               },
               {
                 label: "sent to queues",
                 color: "--line-2",
-                ...ratesOf(exchange, "message_stats.publish_out"),
+                ...ratesOf(exchange, "message_stats.publish_out", OBJECT_RANGES, Boolean(lackOfNodes())),
               },
             ]}
             format={short}

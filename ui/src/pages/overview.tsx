@@ -18,8 +18,12 @@ const TRAFFIC: [field: string, label: string, color: string][] = [
   ["redeliver", "redelivered", "--line-4"],
 ];
 
-export const trafficLines = (row: unknown, ranges = OBJECT_RANGES): Line[] =>
-  TRAFFIC.map(([name, label, color]) => ({ label, color, ...ratesOf(row, `message_stats.${name}`, ranges) }));
+export const trafficLines = (row: unknown, ranges = OBJECT_RANGES, lacksNode = false): Line[] =>
+  TRAFFIC.map(([name, label, color]) => ({
+    label,
+    color,
+    ...ratesOf(row, `message_stats.${name}`, ranges, lacksNode),
+  }));
 
 export const lengthLines = (row: unknown, ranges = OBJECT_RANGES): Line[] => [
   { label: "ready", color: "--line-1", ...valuesOf(row, "messages_ready", ranges) },
@@ -160,7 +164,7 @@ function Details({ of }: { of: Row }) {
             title="Messages per second"
             note={lacks.nodes}
             ranges={RANGES}
-            lines={trafficLines(of, RANGES)}
+            lines={trafficLines(of, RANGES, Boolean(lacks.nodes))}
             format={short}
           />
         </Panel>

@@ -1,8 +1,8 @@
 import { api, command } from "../base/call";
-import { bytes, count, percent, plural, rate, seconds, short, time } from "../base/format";
+import { bytes, count, percent, rate, seconds, short, time } from "../base/format";
 import { OBJECT_RANGES, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
-import { missingNodes, useLive } from "../base/live";
+import { lackOfNodes, useLive } from "../base/live";
 import { go, list, to } from "../base/route";
 import { isAdministrator } from "../base/session";
 import { Badge, EmptyOrUnknown, Facts, NotLoaded, Panel, Problem, Values } from "../parts/bits";
@@ -114,9 +114,6 @@ function Danger({ queue }: { queue: Row }) {
 }
 
 // Each node counts the traffic of its own clients.
-const lackOfNodes = () =>
-  missingNodes.value.length > 0 ? `without ${plural(missingNodes.value.length, "node")}` : undefined;
-
 function Totals({ queue }: { queue: Row }) {
   const stats = queue.message_stats ?? {};
   const lacks = lackOfNodes();
@@ -231,7 +228,7 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
           <Chart
             title="Messages per second"
             note={lackOfNodes()}
-            lines={trafficLines(queue)}
+            lines={trafficLines(queue, OBJECT_RANGES, Boolean(lackOfNodes()))}
             format={short}
           />
         </Panel>

@@ -11,12 +11,13 @@ import {
   zoom,
   type Period,
   type Points,
+  type Series,
 } from "../base/history";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { spansOf, type NodeState } from "../base/timeline";
 import { Loading, Problem } from "../parts/bits";
-import { RangeChoice } from "../parts/chart";
+import { DASHED, RangeChoice, useRecall } from "../parts/chart";
 import { Sparkline } from "../parts/sparkline";
 
 const TIMELINE_RANGES = RANGES.slice(1); // Events have a precision of five seconds, so a minute is too short.
@@ -74,26 +75,35 @@ const Ticks = ({ label, events, period }: { label: string; events: Row[]; period
 
 interface CurveProps {
   label: string;
-  points: Points;
+  series: Series;
   period: Period;
   format: (value: number) => string;
 }
 
-function Curve({ label, points, period, format }: CurveProps) {
-  const inside = new Map([...points].filter(([time]) => time >= period[0] && time <= period[1]));
-  const values = [...inside.values()].filter((value) => value !== null);
+function Curve({ label, series, period, format }: CurveProps) {
+  const inside = (all: Points) =>
+    new Map([...all].filter(([time]) => time >= period[0] && time <= period[1]));
+  const known = (all: Points) => [...all.values()].filter((value) => value !== null);
+  const [points, partial] = [inside(series.points), inside(series.partial)];
+  const values = [...known(points), ...known(partial)];
+  const hint = `up to ${format(Math.max(0, ...values))}${known(partial).length > 0 ? `; ${DASHED}` : ""}`;
   return (
-    <Lane label={label} hint={values.length > 0 ? `up to ${format(Math.max(...values))}` : undefined}>
-      <Sparkline points={inside} period={period} label={label} />
+    <Lane label={label} hint={values.length > 0 ? hint : undefined}>
+      <Sparkline points={points} partial={partial} period={period} label={label} />
     </Lane>
   );
 }
 
 function Lanes({ nodes, events, overview }: { nodes: string[]; events: Row[]; overview: Row }) {
-  const published = ratesOf(overview, "message_stats.publish", TIMELINE_RANGES).points;
-  const ready = valuesOf(overview, "queue_totals.messages_ready", TIMELINE_RANGES).points;
+  const recalled = useRecall(TIMELINE_RANGES);
+  const lacksNode = Boolean(overview.missing_nodes);
+  const published = recalled(
+    "published",
+    ratesOf(overview, "message_stats.publish", TIMELINE_RANGES, lacksNode),
+  );
+  const ready = recalled("ready", valuesOf(overview, "queue_totals.messages_ready", TIMELINE_RANGES));
   // The browser's clock may be behind the server's.
-  const end = Math.max(Date.now(), (events.at(-1)?.time ?? 0) + 5000, ...ready.keys());
+  const end = Math.max(Date.now(), (events.at(-1)?.time ?? 0) + 5000, ...ready.points.keys());
   // Nothing is known about the time before the first event, which is usually the start of a node.
   const begin = Math.max(
     end - rangeOf(TIMELINE_RANGES).age * 1000,
@@ -110,8 +120,8 @@ function Lanes({ nodes, events, overview }: { nodes: string[]; events: Row[]; ov
         ))}
         <Ticks label="New leaders" events={ofKind("elected")} period={period} />
         <Ticks label="Policies" events={ofKind("policy_")} period={period} />
-        <Curve label="Published" points={published} period={period} format={rate} />
-        <Curve label="Ready" points={ready} period={period} format={short} />
+        <Curve label="Published" series={published} period={period} format={rate} />
+        <Curve label="Ready" series={ready} period={period} format={short} />
         <li class="axis">
           <span />
           <div>
@@ -137,7 +147,7 @@ function Lanes({ nodes, events, overview }: { nodes: string[]; events: Row[]; ov
 export function Timeline({ nodes }: { nodes: string[] }) {
   const events = useLive<Row[]>("/api/cluster-events");
   const overview = useLive<Row>(
-    `/api/overview?columns=message_stats,queue_totals&${samplesOf(TIMELINE_RANGES)}`,
+    `/api/overview?columns=message_stats,queue_totals,missing_nodes&${samplesOf(TIMELINE_RANGES)}`,
   );
   const error = events.error ?? overview.error;
   return (

@@ -8,6 +8,7 @@ import {
   chooseRange,
   OBJECT_RANGES,
   rangeOf,
+  recall,
   setZoom,
   zoom,
   type Range,
@@ -29,6 +30,7 @@ interface Props {
   note?: string; // What the values lack.
 }
 
+export const DASHED = "dashed: at least";
 const HEIGHT = 180;
 const LABELS_HEIGHT = 22; // The labels of events are above the curves.
 const LABEL_WIDTH = 170;
@@ -110,7 +112,24 @@ function options(props: Props, width: number, element: HTMLElement): uPlot.Optio
         width: 1.75,
         points: { show: false },
       })),
+      ...props.lines.map((line) => ({
+        stroke: color(line.color),
+        width: 1.25,
+        dash: [4, 4].map((length) => length * devicePixelRatio),
+        points: { show: false },
+      })),
     ],
+  };
+}
+
+// Returns a function that adds the points that the server has lost to a series. `name` identifies the series.
+export function useRecall(ranges: Range[]): (name: string, series: Series) => Series {
+  const memories = useRef(new Map<string, Map<number, number>>()).current;
+  const range = rangeOf(ranges);
+  return (name, series) => {
+    const key = `${range.step} ${name}`;
+    if (!memories.has(key)) memories.set(key, new Map());
+    return recall(series, memories.get(key)!, range);
   };
 }
 
@@ -150,7 +169,9 @@ export function Chart(props: Props) {
   const labels = props.lines.map((line) => line.label).join();
   const recent = marks.value.slice(-5).map((mark) => mark.text);
   const period = zoom.value?.map((time) => time / 1000);
-  const fresh = align(props.lines.map((line) => line.points));
+  const recalled = useRecall(ranges);
+  const lines = props.lines.map((line) => recalled(line.label, line));
+  const fresh = align([...lines.map((line) => line.points), ...lines.map((line) => line.partial)]);
   // While the values are unknown, the time axis continues, so that old values do not look like current ones.
   const isUnknown = props.note || props.lines.every((line) => line.now === undefined);
   const now = Date.now() / 1000;
@@ -162,18 +183,22 @@ export function Chart(props: Props) {
   if (!period || !(fresh[0][0]! > period[0]!)) kept.current = fresh;
   const data = kept.current as uPlot.AlignedData;
   const isEmpty = kept.current.slice(1).every((values) => values.filter((each) => each !== null).length < 2);
-
-  const since = Math.max(...props.lines.map((line) => line.completeSince ?? 0));
-  const note = props.note ?? (since / 1000 > fresh[0][0]! && `lacks a node before ${clock(since)}`);
+  const hasBounds = kept.current
+    .slice(1 + lines.length)
+    .some((values) => values.some((each) => each !== null));
+  const note = [props.note, hasBounds && DASHED].filter(Boolean).join("; ");
 
   const showValues = () => {
     const chart = plot.current;
     if (!chart || !legend.current) return;
     const at = chart.cursor.idx;
     legend.current.querySelectorAll("output").forEach((output, i) => {
-      const value = typeof at === "number" ? chart.data[i + 1]?.[at] : latest.current.lines[i]?.now;
-      const text = typeof value === "number" ? latest.current.format(value) : "–";
-      output.textContent = latest.current.note && typeof at !== "number" ? atLeast(text) : text;
+      const { lines, note, format } = latest.current;
+      const isNow = typeof at !== "number";
+      const whole = isNow ? lines[i]?.now : chart.data[1 + i]?.[at];
+      const value = isNow ? whole : (whole ?? chart.data[1 + lines.length + i]?.[at]);
+      const text = typeof value === "number" ? format(value) : "–";
+      output.textContent = (isNow ? note : value !== whole) ? atLeast(text) : text;
     });
   };
 

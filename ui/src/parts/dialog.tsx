@@ -1,7 +1,7 @@
 // Dialogs that ask for confirmation, and short messages about the result.
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Call } from "../base/call";
 import { send } from "../base/http";
 import type { Row } from "../base/json";
@@ -10,7 +10,7 @@ import { Loading } from "./bits";
 import { Changes, mayLoseMessages } from "./changes";
 import { Script } from "./script";
 
-interface Question {
+interface Wording {
   title: string;
   text?: ComponentChildren;
   button: string;
@@ -18,9 +18,16 @@ interface Question {
   isHarmless?: boolean; // Deletes nothing, so the button is not red.
   hasPreview?: boolean; // The dialog shows the result of a dry run of the call.
   call: Call;
+}
+
+// The dialog sends the call, and waits for the answer.
+interface Sending {
   done: string | ((answer: any) => string); // "The queue was deleted."
   then?: (answer: any) => void;
 }
+
+// With `start`, the dialog closes at once: the page sends the call, and shows its progress.
+type Question = Wording & (Sending | { start: () => void });
 
 const question = signal<Question | null>(null);
 export const ask = (asked: Question) => void (question.value = asked);
@@ -48,9 +55,23 @@ function Asked({ of }: { of: Question }) {
   }, []);
   const isLoading = Boolean(of.hasPreview && !preview && !error);
   const isHarmless = of.isHarmless && (!of.hasPreview || (preview && !mayLoseMessages(preview)) || isLoading);
-  const close = () => (question.value = null);
+  const close = () => {
+    if (question.value === of) question.value = null; // A late answer must not close the next question.
+  };
+  // A question ends with its page, and with the login.
+  useLayoutEffect(() => {
+    window.addEventListener("hashchange", close);
+    return () => {
+      window.removeEventListener("hashchange", close);
+      close();
+    };
+  }, [of]);
   const submit = async (event: Event) => {
     event.preventDefault();
+    if ("start" in of) {
+      close();
+      return of.start();
+    }
     setBusy(true);
     try {
       const answer = await send(of.call);

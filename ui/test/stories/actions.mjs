@@ -1,7 +1,7 @@
 // Redriving dead letters, finding a message, and previews of changes.
 import assert from "node:assert/strict";
 import { connect } from "../content.mjs";
-import { confirm, group, openForm, payloadsIn, publish, row, see, table, title } from "../story.mjs";
+import { confirm, group, logIn, openForm, payloadsIn, publish, row, see, table, title } from "../story.mjs";
 
 const story = group("actions");
 const TO_MORGUE = {
@@ -35,11 +35,24 @@ story("dead letters are grouped, and x-death is readable", async ({ page, open, 
   await see(list, /In billing: rejected by a consumer, on \d\d\/\d\d\/20\d\d/);
 });
 
+story("a redrive of a whole queue needs a confirmation", async ({ page, open, call }) => {
+  await open("#/queues/%2F/morgue");
+  const form = await openForm(page, "Dead letters");
+  await form.getByRole("button", { name: "Redrive 63 messages" }).click();
+  const dialog = page.getByRole("dialog", { name: "Redrive all dead letters in morgue?" });
+  await see(dialog, /return to (billing and shipping|shipping and billing), as fast as possible/);
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await dialog.waitFor({ state: "detached" });
+  assert.deepEqual(await payloadsIn(call, "billing"), []);
+  assert.deepEqual(await payloadsIn(call, "shipping"), []);
+});
+
 story("the dead letters of one queue are redriven", async ({ page, open, call }) => {
   await open("#/queues/%2F/morgue");
   const form = await openForm(page, "Dead letters");
   await form.getByLabel("Only from").selectOption("billing");
   await form.getByRole("button", { name: "Redrive 3 messages" }).click();
+  await confirm(page);
   await see(form, "3 messages returned.");
   await row(form, "billing").waitFor({ state: "detached" });
   assert.deepEqual(await payloadsIn(call, "billing"), ["billing 0", "billing 1", "billing 2"]);
@@ -51,12 +64,14 @@ story("a slow redrive shows its progress, is stopped, and continues", async ({ p
   const form = await openForm(page, "Dead letters");
   await form.getByLabel("Messages per second").fill("1");
   await form.getByRole("button", { name: "Redrive 60 messages" }).click();
+  await confirm(page);
   await see(form, /[1-9]\d* of 60 returned/);
   await form.getByRole("progressbar").waitFor();
   await form.getByRole("button", { name: "Stop" }).click();
   await see(form, /Stopped after \d+ messages?\./);
   await form.getByLabel("Messages per second").fill("");
   await form.getByRole("button", { name: /^Redrive/ }).click();
+  await confirm(page);
   await see(form, "This queue contains no dead letters.");
   const returned = await call("GET", "/api/queues/%2F/shipping/messages?count=100");
   assert.deepEqual(
@@ -72,6 +87,7 @@ story("a redrive names the queue that no longer exists", async ({ page, open, ca
   await open("#/queues/%2F/morgue");
   const form = await openForm(page, "Dead letters");
   await form.getByRole("button", { name: "Redrive 2 messages" }).click();
+  await confirm(page);
   await see(form, "2 messages for billing stayed here");
   for (const name of ["morgue", "shipping"]) await call("DELETE", `/api/queues/%2F/${name}`);
 });
@@ -159,4 +175,25 @@ story("an import is previewed before it changes anything", async ({ page, open, 
   await page.getByRole("button", { name: "Import definitions" }).click();
   await see(dialog, "Nothing would change.");
   await call("DELETE", "/api/queues/%2F/imported");
+});
+
+story("a confirmation closes when the user leaves its page or is logged out", async ({ page, open }) => {
+  const dialog = page.getByRole("dialog");
+  const arm = async () => {
+    await open("#/queues/%2F/mail");
+    await page.getByRole("button", { name: "Purge…" }).click();
+    await dialog.getByRole("textbox").fill("mail");
+  };
+  await open("#/queues/%2F/invoices");
+  await title(page, "invoices");
+  await arm();
+  await page.goBack();
+  await dialog.waitFor({ state: "detached" });
+  await title(page, "invoices");
+
+  await arm();
+  await page.locator(".bar button", { hasText: "Log out" }).dispatchEvent("click"); // As if the login had expired.
+  await logIn(page, "admin");
+  await page.locator("main h1", { hasText: "mail" }).waitFor();
+  assert.equal(await dialog.count(), 0);
 });

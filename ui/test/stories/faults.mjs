@@ -1,5 +1,6 @@
 // Faults of nodes and of the cluster. These stories stop nodes, so they run after all others.
 import assert from "node:assert/strict";
+import { client } from "../content.mjs";
 import { figure, finding, group, PAGES, publish, row, see, table, title } from "../story.mjs";
 
 const story = group("faults", { isAlone: true });
@@ -60,6 +61,61 @@ story("a frozen node is shown as not reachable", async ({ page, open, cluster })
     node.thaw(); // Otherwise the stories after this one would fail, too.
   }
   await page.getByText("reaches").nth(5).waitFor(SOON);
+});
+
+// Moves the pointer from the chart's end to its beginning. Returns the first number of ready messages that matches.
+async function seeInHistory(page, wanted) {
+  const chart = page.locator(".chart", { hasText: "Queued messages" });
+  const output = chart.locator("li", { hasText: "ready" }).locator("output");
+  const seen = new Set();
+  for (let i = 0; i < 100; i++) {
+    const { width } = await chart.locator(".u-over").boundingBox();
+    await chart.locator(".u-over").hover({ position: { x: (width * (19.5 - (i % 20))) / 20, y: 80 } });
+    const text = await output.textContent();
+    if (wanted.test(text)) return text;
+    seen.add(text);
+  }
+  assert.fail(`the chart has no value like ${wanted}, only ${[...seen].join(", ")}`);
+}
+
+story("the charts keep their history when a node stops", async ({ page, open, call, cluster }) => {
+  const victim = cluster.nodes[2];
+  await client(victim)("PUT", "/api/queues/%2F/remote", {
+    durable: true,
+    arguments: { "x-queue-type": "classic", "x-queue-leader-locator": "client-local" },
+  });
+  await call("PUT", "/api/queues/%2F/near", {
+    durable: true,
+    arguments: { "x-queue-type": "classic", "x-queue-leader-locator": "client-local" },
+  });
+  for (const name of ["remote", "near"]) await publish(call, name, "x");
+  const chart = page.locator(".chart", { hasText: "Queued messages" });
+  const hasHistory = async () => {
+    const { messages_details: details } = await call(
+      "GET",
+      "/api/queues/%2F/near?lengths_age=60&lengths_incr=5",
+    );
+    return details?.samples?.filter(({ sample }) => sample === 1).length >= 4;
+  };
+  while (!(await hasHistory())) await page.waitForTimeout(500);
+  await open("#/?range=60");
+  const latest = await seeInHistory(page, /^[1-9]/);
+  try {
+    await victim.stop();
+    await see(chart, /without \d+ queue/, SOON);
+    await seeInHistory(page, new RegExp(`^${latest}$`)); // The server has lost this sum.
+    await see(page.locator(".chart", { hasText: "Messages per second" }), "dashed: at least", SOON);
+    await page.reload();
+    await see(chart, "dashed: at least");
+    await seeInHistory(page, /^≥ [1-9]/);
+    await open("#/cluster");
+    await page.getByRole("img", { name: "Ready" }).locator(".partial").waitFor({ state: "attached" });
+  } finally {
+    await victim.start();
+  }
+  await page.getByText(`No answer from ${victim.name}`).waitFor({ state: "detached", ...SOON });
+  await page.getByText("reaches").nth(5).waitFor(SOON);
+  for (const name of ["remote", "near"]) await call("DELETE", `/api/queues/%2F/${name}`);
 });
 
 story("a stopped node is reported until it is started again", async ({ page, open, cluster }) => {

@@ -110,6 +110,32 @@ story("the topology shows the way from an exchange to a queue, with rates", asyn
   await title(page, "orders");
 });
 
+story("the topology has whole names on a desktop and on a phone", async ({ page, open, call }) => {
+  const [exchange, key] = ["billing.events.europe-west", "invoice.created.business.#"];
+  const queues = ["billing.invoices.europe-west.high-priority", "billing.invoices.europe-west.low-priority"];
+  await call("PUT", "/api/vhosts/names", {});
+  await call("PUT", `/api/exchanges/names/${exchange}`, { type: "topic", durable: true });
+  for (const name of queues) {
+    await call("PUT", `/api/queues/names/${name}`, { durable: true });
+    await call("POST", `/api/bindings/names/e/${exchange}/q/${name}`, { routing_key: key });
+  }
+  await open("#/topology?vhost=names");
+  const picture = page.getByRole("region", { name: "Topology as a picture" });
+  for (const [width, texts] of [
+    [1280, "text"],
+    [390, ".name"],
+  ]) {
+    await page.setViewportSize({ width, height: 800 });
+    for (const name of [exchange, key, ...queues])
+      await picture.locator(texts, { hasText: name }).first().waitFor();
+    assert.ok(await picture.evaluate((element) => element.scrollWidth <= element.clientWidth), `${width} px`);
+  }
+  await picture.getByRole("link", { name: queues[1] }).click();
+  await title(page, queues[1]);
+  await open("#/");
+  await call("DELETE", "/api/vhosts/names");
+});
+
 story(
   "the overview counts the messages of a replicated queue once",
   async ({ page, open, call, cluster }) => {

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { groupMarks, marksOf } from "../../src/base/events";
+import { share, wrap } from "../../src/base/fit";
 import { findReachable, findTopology } from "../../src/base/graph";
-import { align, perSecond, pointsOf } from "../../src/base/history";
+import { align, perSecond, pointsOf, RANGES, recall } from "../../src/base/history";
 import { spansOf } from "../../src/base/timeline";
 
 test("samples that the server leaves out are gaps", () => {
@@ -15,6 +16,17 @@ test("samples that the server leaves out are gaps", () => {
 test("a rate is unknown next to a gap, and while a node restarts", () => {
   const counter = new Map([100, 150, 0, 20, null, 40, 45].map((value, i) => [i * 5000, value]));
   assert.deepEqual([...perSecond(counter).values()], [10, null, 4, null, null, 1]);
+});
+
+test("points that the server has lost stay until they leave the range, and replace lower bounds", () => {
+  const line = (begin: number, values: (number | null)[]) =>
+    new Map(values.map((value, i) => [begin + i * 5000, value]));
+  const memory = new Map<number, number>();
+  recall({ points: line(0, [7, 8]), partial: new Map(), now: 8 }, memory, RANGES[0]!);
+  const lost = recall({ points: new Map(), partial: line(0, [1, 2, 3]), now: 3 }, memory, RANGES[0]!);
+  assert.deepEqual([lost.points, lost.partial], [line(0, [7, 8, null]), line(0, [null, null, 3])]);
+  const later = recall({ points: line(65_000, [9]), partial: new Map(), now: 9 }, memory, RANGES[0]!);
+  assert.deepEqual(later.points, line(5000, [8, ...Array(11).fill(null), 9]));
 });
 
 test("lines of a chart share their times", () => {
@@ -172,4 +184,23 @@ test("the topology follows dead letters, also in a loop, and has each queue in a
   ]);
   assert.equal(vertices.find(({ name }) => name === "failed")!.column, 3);
   assert.equal(new Set(vertices.map(({ column, row }) => `${column} ${row}`)).size, vertices.length);
+});
+
+test("only the widest parts of a picture shrink, and not below their minimum", () => {
+  const parts = [100, 400].map((wanted) => ({ min: 80, wanted }));
+  assert.deepEqual(
+    [600, 300, 100].map((room) => share(parts, room)),
+    [
+      [100, 400],
+      [100, 200],
+      [80, 80],
+    ],
+  );
+});
+
+test("a name that is too wide gets a second line, and keeps its end", () => {
+  const lines = (text: string) => wrap(text, 9, (each) => each.length);
+  assert.deepEqual(lines("orders"), ["orders"]);
+  assert.deepEqual(lines("orders.europe"), ["orders.", "europe"]);
+  assert.deepEqual(lines("orders.europe.priority.7"), ["orders.eu", "rope…ty.7"]);
 });
