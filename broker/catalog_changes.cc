@@ -116,6 +116,11 @@ absl::Status Broker::RunBootstrap() {
     if (outcome.ok() && !outcome.is_redundant) {
       Auditor(config_.audit, {.interface = "configuration"}).Record(step->command, *now, outcome);
     }
+    // The site may have lost its active role meanwhile, and then needs fewer steps.
+    if (outcome.error && topology()->site().version != now->site().version) {
+      bootstrap.emplace(writer_.get());
+      continue;
+    }
     const BrokerConfig::Cluster& ours = config_.cluster;
     if (!ours.IsEnabled() || !outcome.error || !absl::IsUnavailable(ToStatus(*outcome.error))) {
       if (absl::Status status = writer_->Check(*step, outcome); !status.ok()) return status;

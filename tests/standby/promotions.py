@@ -1,5 +1,6 @@
 """Confirms that wait for the standby, switchover, failover, and the return of the old site."""
 
+import json
 import unittest
 
 from tests.harness.sites import Sites
@@ -154,6 +155,9 @@ class FailoverTest(PairTest):
             await_that(lambda node=node: "replaced" in str(node.api("POST", "/exchanges/%2F/amq.default/publish",
                                                                     message)), f"{node.name} refuses to publish")
         sites.west.kill()
+        # With this node, the site has a majority, and records its new role while the node parses the file.
+        exchanges = [{"vhost": "/", "name": f"e{number}", "type": "direct"} for number in range(100_000)]
+        lost[0].settings["load_definitions"].write_text(json.dumps({"exchanges": exchanges}))
         lost[0].start()
         lost[0].await_log("role=replaced")
 
