@@ -51,6 +51,7 @@ class FlowFollower {
   const std::string& problem() const { return problem_; }
   // From then on, only the active site knows whether the switchover takes place.
   bool has_sent_ready() const { return has_sent_ready_; }
+  bool has_generation() const { return has_generation_; }
 
  private:
   using GroupId = replication::GroupId;

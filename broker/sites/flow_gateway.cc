@@ -92,6 +92,7 @@ void FlowGateway::Tick() {
     return true;
   });
   if (is_slow) read_timeout_.OnTimeout();
+  if (switchover_request_) return TryBeginSwitchover();
   if (is_for_standby() && context_.site().runs_alone && cut_ && cut_->incomplete.empty()) {
     cluster::Site site = context_.site();
     site.runs_alone = false;

@@ -87,6 +87,10 @@ class FlowGateway {
     base::MonotonicTime at{};
     std::optional<standby::Coverage> coverage{};  // Holds when the batch is stored.
   };
+  struct SwitchoverRequest {  // Waits for a complete cut.
+    absl::Duration timeout;
+    base::MonotonicTime at;
+  };
   struct Switchover {
     enum class Phase : uint8_t { kClosing, kDraining, kComparing, kAwaitingReady, kHandingOver };
     uint64_t site_version = 0;  // Of the record with the role kHandingOver.
@@ -140,6 +144,7 @@ class FlowGateway {
 
   // flow_gateway_switchover.cc
   void OnHandOver(const standby::HandOver& request);
+  void TryBeginSwitchover();
   void AdvanceSwitchover(const Polling& poll);
   void CountSafeRound(const standby::RoundEnd& end);
   void OnReady();
@@ -200,6 +205,7 @@ class FlowGateway {
   const raft::LogTime began_at_;
   std::optional<cluster::SiteCut> standby_cut_;  // Of the poll that has set the round's targets.
 
+  std::optional<SwitchoverRequest> switchover_request_;
   std::optional<Switchover> switchover_;
   Lifetime lifetime_;
 };

@@ -27,13 +27,25 @@ bool LacksQueues(const standby::Cut& cut, const cluster::State& state) {
 }  // namespace
 
 void FlowGateway::OnHandOver(const standby::HandOver& request) {
+  const uint64_t timeout_us = std::min<uint64_t>(request.timeout_us, 3600 * queue::kSecond);
+  switchover_request_ = {.timeout = absl::Microseconds(timeout_us), .at = context_.shard->Now()};
+  TryBeginSwitchover();
+}
+
+// The first cuts of a flow or of a new queue are incomplete. Clients are served meanwhile.
+void FlowGateway::TryBeginSwitchover() {
+  const absl::Duration timeout = switchover_request_->timeout;
+  const absl::Duration waited = context_.shard->Now() - switchover_request_->at;
+  const bool is_complete = cut_ && !LacksQueues(*cut_, context_.state());
+  if (!is_complete && waited < timeout / 4) return;
+  switchover_request_.reset();
   cluster::Site site = context_.site();
   if (switchover_ || site.role != SiteRole::kActive)
     return reader_.fail("a switchover is under way");
-  if (!cut_ || LacksQueues(*cut_, context_.state()))
-    return reader_.fail("the standby does not have all queues yet");
+  if (!is_complete) return reader_.fail("the standby does not have all queues yet");
   site.role = SiteRole::kHandingOver;
-  site.switchover_timeout = std::clamp<uint64_t>(request.timeout_us, 1, 3600 * queue::kSecond);
+  site.switchover_timeout =
+      static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Microseconds(timeout - waited), 1));
   switchover_ = {.site_version = site.version + 1, .began = context_.shard->Now()};
   context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
     if (!status.ok())

@@ -183,7 +183,11 @@ void SiteHost::Fail(SiteLinkId id, const std::string& why) {
   Link& link = *links_.at(id);
   Send(link, standby::Refusal{why});
   if (std::exchange(link.has_failed, true)) return;
-  if (link.follower != nullptr && !link.follower->has_sent_ready()) FailSwitchover(why);
+  // The request for a switchover can itself make a new follower fail to record its generation. The
+  // next follower then passes the request on.
+  if (link.follower != nullptr && link.follower->has_generation() &&
+      !link.follower->has_sent_ready())
+    FailSwitchover(why);
   context_.platform.after(absl::ZeroDuration(),
                           lifetime_.Guard([this, id, why] { Close(id, why); }));
 }
