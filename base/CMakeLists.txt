@@ -30,7 +30,6 @@ if(WARREN_PLANTED_BUGS)
 endif()
 if(WARREN_SANITIZE MATCHES "thread")
   target_sources(warren_base PRIVATE tsan_abseil.cc)
-  target_link_libraries(warren_base PRIVATE ${CMAKE_DL_LIBS})
 endif()
 
 warren_test(

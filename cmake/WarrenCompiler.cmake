@@ -95,7 +95,7 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND WARREN_MOLD)
 endif()
 find_program(WARREN_CCACHE ccache)
 if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # With relative paths, all checkouts on a machine can use each other's results from the cache.
+  # Checkouts at different paths share only the results of single sources: CMake's groups include absolute paths.
   # With huge pages, the compiler is a tenth faster. CCACHE_DEPEND saves a run of the preprocessor for each unit.
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true

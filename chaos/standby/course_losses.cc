@@ -1,6 +1,7 @@
 // Course: the procedures that lose data.
 #include <string>
 
+#include "broker/sites/site_status.h"
 #include "chaos/broker/procedures.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/course.h"
@@ -88,6 +89,12 @@ bool Course::RunProcedure(const Loss& loss, Side side, Procedure procedure) {
   if (!procedures.Run(procedure)) return false;
   tally_.Add(fmt::format("procedure.{}", NameOf(procedure)), 1, "times");
   sites_.watch().AfterLoss(side);
+  // The last cut may be of the lost nodes, which have served meanwhile. It promises their messages,
+  // and not those of the nodes that have replaced them.
+  if (procedure == Procedure::kLostNodesReturn && side == active()) {
+    sites_.depots().SuspendUntil(timeline_.now() +
+                                 Seconds(absl::ToInt64Seconds(broker::kFollowingLagMax)));
+  }
   return true;
 }
 

@@ -46,7 +46,7 @@ def examples():
     rows = []
     for line in (programs.ROOT / "docs/http-api.md").read_text().splitlines():
         match = re.fullmatch(r"\| [A-Z]+ \| `/api(\S+)` \|.*\| `api (.*)` \|", line)
-        if match and "Not in RabbitMQ" not in line:
+        if match and not re.search("Not in RabbitMQ|Warren only|/auth/oauth/portal", line):
             method, path, body = [*shlex.split(match[2]), None][:3]
             rows.append((method, match[1], path, body))
     return sorted(rows, key=lambda row: row[0] != "GET")
@@ -116,14 +116,14 @@ class ComparisonTest(unittest.TestCase):
 
     def test_only_intended_differences(self):
         try:
-            rabbit = RabbitMq(settings={"collect_statistics_interval": 500}, management=True, plugins=PLUGINS)
+            rabbit = RabbitMq(settings={"collect_statistics_interval": 500}, management=True, streams=True, plugins=PLUGINS)
         except programs.Missing as why:
             self.skipTest(str(why))
         self.addCleanup(rabbit.close)
         if not rabbit.installation.version.startswith("4.2."):
             self.skipTest("the table of differences is for RabbitMQ 4.2, which comes from conda-forge")
         rabbit.start()
-        brokers = (rabbit, self.enterContext(Node(management=True)))
+        brokers = (rabbit, self.enterContext(Node(management=True, streams=True)))
         for broker in brokers:
             restore(broker)
         await_that(lambda: "messages" in rabbit.api("GET", "/queues/orders/invoices")[1], "RabbitMQ has statistics")

@@ -20,8 +20,8 @@ class OutageTest(unittest.TestCase):
     def totals(self):
         return get(self.a, f"/overview{WITH_SAMPLES}")["queue_totals"]
 
-    def charted(self):
-        return [each["sample"] for each in self.totals().get("messages_details", {}).get("samples", [])]
+    def charted(self, name="messages"):
+        return [each["sample"] for each in self.totals().get(f"{name}_details", {}).get("samples", [])]
 
     def test_sums_say_what_they_lack(self):
         fill(self.nodes["c"], "on-c", [b"x"] * 600)
@@ -37,9 +37,11 @@ class OutageTest(unittest.TestCase):
                    "only the queue on c is unknown")
         self.assertNotIn("rate", self.totals()["messages_details"])
         self.assertNotIn(53, self.charted())
+        self.assertIn(53, self.charted("messages_at_least"))
         self.assertEqual(get(self.a, "/overview")["missing_nodes"], ["warren@c"])
         vhost = get(self.a, f"/vhosts/%2F{WITH_SAMPLES}")
         self.assertEqual((vhost["unknown_queues"], vhost["messages"], vhost["messages_details"]), (1, 53, {"samples": []}))
+        self.assertTrue({3, 53} & {each["sample"] for each in vhost["messages_at_least_details"]["samples"]})
         self.assertIn({"name": "on-c", "messages": None}, self.a.rows("list_queues", "name", "messages"))
         self.assertNotIn("on-c", [labels["queue"] for labels, _ in samples([self.a, self.nodes["b"]])["queue_messages"]])
 

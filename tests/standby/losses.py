@@ -196,7 +196,9 @@ class SetAsideTest(PairTest):
         sites.await_copy()
         east.kill()
         sites.failover()
-        west.node.ctl("standby", "return", "promoted")
+        # The promoted site compares the copy again, and deletes it because nothing is lacking. That may come first.
+        ended = west.node.attempt("standby", "return", "promoted")
+        self.assertTrue(ended.returncode == 0 or "has set no copy 'promoted' aside" in ended.stderr, ended.stderr)
         self.assertEqual([bodies_of(take(west, queue)) for queue in ("q", "later", "promoted")],
                          [[*numbers(10), *OLD], OLD, OLD])
 

@@ -172,9 +172,7 @@ class Impostor final : public grpc::CallbackGenericService {
       }
       StartWrite(&message_);
     }
-    void OnWriteDone(bool ok) override {
-      if (ok) StartRead(&message_);
-    }
+    void OnWriteDone(bool ok) override { ok ? StartRead(&message_) : Finish(grpc::Status::OK); }
     void OnDone() override { delete this; }
 
    private:
