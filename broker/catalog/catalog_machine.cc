@@ -318,6 +318,7 @@ absl::Status CatalogMachine::Restore(std::string_view state) {
   WARREN_ASSIGN_OR_RETURN(std::unique_ptr<cluster::State> decoded,
                           cluster::DecodeSnapshot(state.substr(state.size() - reader.remaining())),
                           "the catalog");
+  decoded->LearnAll();
   applied_ = raft::Index(*applied);
   catalog_ = std::make_unique<cluster::Catalog>(std::move(decoded));
   healing_ = std::move(healing);

@@ -19,6 +19,7 @@ warren_library(
     policies.cc
     policy_commands.cc
     policy_keys.cc
+    policy_matches.cc
     queue_type_change.cc
     queues.cc
     record_codec.cc
@@ -60,6 +61,7 @@ warren_test(
     concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc
+    policy_matches_test.cc
     queue_type_change_test.cc
     queues_test.cc
     site_test.cc

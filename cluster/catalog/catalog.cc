@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,14 +58,24 @@ const DeclareExchange* DeclaredExchange(const Command& command) {
              : std::get_if<DeclareExchange>(&command);
 }
 
+void LearnNewNames(std::span<const Change> changes, State* state) {
+  for (const Change& change : changes) {
+    if (const auto* const queue = std::get_if<QueuePut>(&change)) {
+      state->LearnName(queue->queue->vhost, queue->queue->name);
+    } else if (const auto* const exchange = std::get_if<ExchangePut>(&change)) {
+      state->LearnName(exchange->exchange->vhost, exchange->exchange->name);
+    }
+  }
+}
+
 constexpr uint64_t kStepsOfCall = 2;  // PCRE2 often answers without a step.
 
 // Returns whether the budget suffices for a comparison with each pattern.
-bool CanCompare(const std::vector<const Pattern*>& patterns, std::string_view name,
+bool CanCompare(const std::vector<const CompiledPolicy*>& policies, const PolicyMatches::Row& row,
                 PatternBudget* budget) {
-  return std::ranges::all_of(patterns, [&](const Pattern* pattern) {
+  return std::ranges::all_of(policies, [&](const CompiledPolicy* compiled) {
     return budget->Spend(kStepsOfCall) &&
-           pattern->Compare(name, budget) != Pattern::Result::kAborted;
+           row.Compare(*compiled, budget) != Pattern::Result::kAborted;
   });
 }
 
@@ -82,53 +93,72 @@ uint64_t DefaultStepsOfName(std::string_view name, size_t names, size_t patterns
                   std::min<uint64_t>(kSharesOfLongName * share, kStepsOfByte * name.size()));
 }
 
-// A change of a policy compares all names with all patterns, and stops the catalog's shard on each
-// node meanwhile. A deletion cannot be refused, so new names are limited too. The n-th one gets
-// about 1/n of the steps, which needs no state, and bounds the sum by a small multiple.
-// `quota_steps` is nullopt for the default.
-bool FitsPatternSteps(const VhostContent& vhost, const Command& command,
-                      std::optional<uint64_t> quota_steps) {
-  const auto* const put = std::get_if<PutPolicy>(&command);
+// Returns the user policies with valid patterns, except for the one named `replaced`.
+std::vector<const CompiledPolicy*> ComparedPolicies(const VhostContent& vhost,
+                                                    std::string_view replaced = {}) {
+  std::vector<const CompiledPolicy*> policies;
+  for (const auto& [name, each] : vhost.Policies(PolicyKind::kUser)) {
+    if (name != replaced && each.pattern != nullptr) policies.push_back(&each);
+  }
+  return policies;
+}
+
+// The n-th name gets about 1/n of the steps, which needs no state, and bounds the sum by a small
+// multiple. `quota_steps` is nullopt for the default.
+bool NameFitsSteps(const VhostContent& vhost, const Command& command,
+                   std::optional<uint64_t> quota_steps) {
   const auto* const queue = std::get_if<DeclareQueue>(&command);
   const auto* const exchange = DeclaredExchange(command);
   const std::string* added = nullptr;
   if (queue != nullptr && !vhost.queues.contains(queue->name)) added = &queue->name;
   if (exchange != nullptr && !vhost.exchanges.contains(exchange->name)) added = &exchange->name;
-  if (put == nullptr && added == nullptr) return true;
-  std::vector<const Pattern*> patterns;
-  for (const auto& [name, each] : vhost.Policies(PolicyKind::kUser)) {
-    const bool is_replaced = put != nullptr && name == put->policy.name;
-    if (is_replaced && each.policy->pattern == put->policy.pattern) return true;
-    if (!is_replaced && each.pattern != nullptr) patterns.push_back(each.pattern.get());
-  }
+  if (added == nullptr) return true;
+  const std::vector<const CompiledPolicy*> policies = ComparedPolicies(vhost);
   const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
-  if (added != nullptr) {
-    PatternBudget budget(quota_steps ? *quota_steps / (names + kNamesAhead)
-                                     : DefaultStepsOfName(*added, names, patterns.size()));
-    return CanCompare(patterns, *added, &budget);
-  }
-  const auto compiled = Pattern::Compile(put->policy.pattern);
-  if (!compiled.ok()) return true;  // The command is refused for that.
-  patterns.push_back(compiled->get());
-  // Applying the command checks this bound anyway, which saves a pass over the names.
+  PatternBudget budget(quota_steps ? *quota_steps / (names + kNamesAhead)
+                                   : DefaultStepsOfName(*added, names, policies.size()));
+  return CanCompare(policies, vhost.matches.Of(*added), &budget);
+}
+
+// Keep `learned` until the policy is stored.
+bool PolicyFitsSteps(State& state, const Policy& policy, std::optional<uint64_t> quota_steps,
+                     CompiledPolicy* learned) {
+  const VhostContent& vhost = *state.FindVhost(policy.vhost);
+  const PolicyMap& stored = vhost.Policies(PolicyKind::kUser);
+  const auto replaced = stored.find(policy.name);
+  if (replaced != stored.end() && replaced->second.policy->pattern == policy.pattern) return true;
+  std::vector<const CompiledPolicy*> policies = ComparedPolicies(vhost, policy.name);
+  policies.push_back(learned);
+  // Applying the command checks this bound anyway.
+  const size_t names = vhost.queues.size() + vhost.exchanges.size() + 1;
   const uint64_t most =
-      PatternBudget::ForNames(names).left() + kStepsOfCall * patterns.size() * names;
+      PatternBudget::ForNames(names).left() + kStepsOfCall * policies.size() * names;
   if (!quota_steps && most <= kDefaultSteps) return true;
   PatternBudget budget(quota_steps.value_or(kDefaultSteps));
-  const auto fits = [&](const auto& each) { return CanCompare(patterns, each.first, &budget); };
+  *learned = state.LearnPolicy(std::make_shared<const Policy>(policy), budget);
+  if (learned->pattern == nullptr) return true;  // The command is refused for that.
+  const auto fits = [&](const auto& each) {
+    return CanCompare(policies, vhost.matches.Of(each.first), &budget);
+  };
   return std::all_of(vhost.queues.begin(), vhost.queues.end(), fits) &&
          std::all_of(vhost.exchanges.begin(), vhost.exchanges.end(), fits);
 }
 
+// Comparisons stop the catalog's shard on each node: a new pattern meets all names, and all
+// patterns do so after a start. So both new patterns and new names are limited.
 // The default is more generous, because ordinary vhosts can be large. It only protects other
 // vhosts.
-Refusal CheckPatternSteps(const State& state, const VhostContent& vhost, const Command& command) {
+Refusal CheckPatternSteps(State& state, const VhostContent& vhost, const Command& command,
+                          CompiledPolicy* learned) {
   constexpr uint64_t kQuotaPerStep = 32;
   constexpr uint64_t kStepsMin = 2'000'000;
   std::optional<uint64_t> steps = Enforced(vhost.vhost->limits.max_definition_bytes);
   if (!steps && state.vhosts().size() == 1) return std::nullopt;
   if (steps) steps = std::max(*steps / kQuotaPerStep, kStepsMin);
-  if (FitsPatternSteps(vhost, command, steps)) return std::nullopt;
+  const auto* const put = std::get_if<PutPolicy>(&command);
+  if (put != nullptr ? PolicyFitsSteps(state, put->policy, steps, learned)
+                     : NameFitsSteps(vhost, command, steps))
+    return std::nullopt;
   return PreconditionFailed(absl::StrCat(
       "comparing the policies with the names takes too long for max-definition-bytes. Use fewer "
       "policies, or patterns that begin with ^ and a fixed text, in vhost '",
@@ -198,8 +228,10 @@ Outcome Catalog::Apply(const Command& command, std::vector<Change>* changes) {
   Work work{.state = *state_, .changes = *changes, .outcome = outcome};
   outcome.error = CheckRole(command, *state_);
   if (outcome.error) return outcome;
+  const size_t told = changes->size();
   outcome.error =
       std::visit([&work](const auto& each) { return cluster::Apply(each, work); }, command);
+  LearnNewNames(std::span(*changes).subspan(told), state_.get());
   return outcome;
 }
 
@@ -212,7 +244,8 @@ Outcome Catalog::ApplyWithinQuota(const Command& command, uint64_t default_bytes
   if (!quota) return Apply(command, changes);
   Outcome refused;
   refused.error = CheckSizeOfPolicy(command);
-  if (!refused.error) refused.error = CheckPatternSteps(*state_, *vhost, command);
+  CompiledPolicy learned;
+  if (!refused.error) refused.error = CheckPatternSteps(*state_, *vhost, command, &learned);
   if (refused.error) return refused;
   const uint64_t before = vhost->DefinitionBytes();
   const size_t told = changes->size();

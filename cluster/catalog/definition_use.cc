@@ -44,10 +44,10 @@ size_t WorkersIn(std::string_view json) {
 }
 
 // A slow comparison counts as a match.
-bool MayMatch(const Pattern& pattern, std::string_view name) {
+bool MayMatch(const CompiledPolicy& compiled, const PolicyMatches::Row& row) {
   constexpr uint64_t kStepsMax = 2000;
   PatternBudget budget(kStepsMax);
-  return pattern.Compare(name, &budget) != Pattern::Result::kNoMatch;
+  return row.Compare(compiled, &budget) != Pattern::Result::kNoMatch;
 }
 
 // Each mirrored queue has a copy of these names.
@@ -63,24 +63,26 @@ size_t SizeOfMirrorNames(const amqp::Table& definition) {
 
 }  // namespace
 
-void DefinitionUse::Multiplier::CountQueue(Sign sign, std::string_view name) {
-  if (policy->apply_to != ApplyTo::kExchanges && MayMatch(*pattern, name))
+void DefinitionUse::Multiplier::CountQueue(Sign sign, const PolicyMatches::Row& row) {
+  if (compiled.policy->apply_to != ApplyTo::kExchanges && MayMatch(compiled, row))
     queues += WithSign(sign, 1);
 }
 
-void DefinitionUse::Multiplier::CountExchange(Sign sign, std::string_view name) {
-  const bool applies = policy->apply_to == ApplyTo::kAll || policy->apply_to == ApplyTo::kExchanges;
-  if (applies && !name.empty() && MayMatch(*pattern, name)) exchanges += WithSign(sign, 1);
+void DefinitionUse::Multiplier::CountExchange(Sign sign, std::string_view name,
+                                              const PolicyMatches::Row& row) {
+  const ApplyTo apply_to = compiled.policy->apply_to;
+  const bool applies = apply_to == ApplyTo::kAll || apply_to == ApplyTo::kExchanges;
+  if (applies && !name.empty() && MayMatch(compiled, row)) exchanges += WithSign(sign, 1);
 }
 
-void DefinitionUse::Count(Sign sign, const Queue& queue) {
+void DefinitionUse::Count(Sign sign, const Queue& queue, const PolicyMatches::Row& row) {
   const size_t size = queue.name.size() + queue.arguments.bytes().size();
   bytes_ += WithSign(sign, kQueueCharge + kCopiesOfRecord * size);
-  for (auto& [name, multiplier] : multipliers_) multiplier.CountQueue(sign, queue.name);
+  for (auto& [name, multiplier] : multipliers_) multiplier.CountQueue(sign, row);
 }
 
-void DefinitionUse::Count(Sign sign, const Exchange& exchange) {
-  for (auto& [name, multiplier] : multipliers_) multiplier.CountExchange(sign, exchange.name);
+void DefinitionUse::Count(Sign sign, const Exchange& exchange, const PolicyMatches::Row& row) {
+  for (auto& [name, multiplier] : multipliers_) multiplier.CountExchange(sign, exchange.name, row);
   if (exchange.name.empty() || exchange.name.starts_with("amq.")) return;
   const bool has_table = exchange.type == "x-consistent-hash" ||
                          exchange.arguments.FindText("x-delayed-type") == "x-consistent-hash";
@@ -109,11 +111,10 @@ void DefinitionUse::Count(Sign sign, const CompiledPolicy& compiled, const Vhost
                                      });
   if (sign == Sign::kRemoved || compiled.pattern == nullptr || (mirrors == 0 && !federates)) return;
   Multiplier& added = multipliers_[policy.name];
-  added = {.policy = compiled.policy,
-           .pattern = compiled.pattern,
-           .bytes_of_queue = static_cast<int64_t>(kCopiesOfRecord * mirrors)};
-  for (const auto& [name, queue] : vhost.queues) added.CountQueue(sign, name);
-  for (const auto& [name, exchange] : vhost.exchanges) added.CountExchange(sign, name);
+  added = {.compiled = compiled, .bytes_of_queue = static_cast<int64_t>(kCopiesOfRecord * mirrors)};
+  for (const auto& [name, queue] : vhost.queues) added.CountQueue(sign, vhost.matches.Of(name));
+  for (const auto& [name, exchange] : vhost.exchanges)
+    added.CountExchange(sign, name, vhost.matches.Of(name));
 }
 
 void DefinitionUse::Count(Sign sign, const Parameter& parameter) {
@@ -152,7 +153,7 @@ uint64_t DefinitionUse::Bytes(const VhostContent& vhost) const {
   int64_t links = upstreams_of_all_queues_ * std::ssize(vhost.queues);
   int64_t most_of_exchange = 0;  // Each link of an exchange follows all its bindings.
   for (const auto& [name, multiplier] : multipliers_) {
-    const int64_t upstreams = UpstreamsOf(*multiplier.policy);
+    const int64_t upstreams = UpstreamsOf(*multiplier.compiled.policy);
     bytes += multiplier.queues * multiplier.bytes_of_queue;
     links += (multiplier.queues + multiplier.exchanges) * upstreams;
     if (multiplier.exchanges > 0) most_of_exchange = std::max(most_of_exchange, upstreams);

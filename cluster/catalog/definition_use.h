@@ -9,12 +9,11 @@
 
 #include "absl/container/btree_map.h"
 
-#include "cluster/catalog/pattern.h"
+#include "cluster/catalog/policy_matches.h"
 #include "cluster/catalog/records.h"
 
 namespace warren::cluster {
 
-struct CompiledPolicy;
 struct VhostContent;
 
 // Estimates the memory that a node needs for the definitions: their records, their copies in
@@ -29,8 +28,8 @@ struct VhostContent;
 class DefinitionUse {
  public:
   enum class Sign : int8_t { kRemoved = -1, kAdded = 1 };
-  void Count(Sign sign, const Queue& queue);
-  void Count(Sign sign, const Exchange& exchange);
+  void Count(Sign sign, const Queue& queue, const PolicyMatches::Row& row);
+  void Count(Sign sign, const Exchange& exchange, const PolicyMatches::Row& row);
   void Count(Sign sign, const Binding& binding);
   // Remove the earlier version of a policy before adding the new one.
   void Count(Sign sign, const CompiledPolicy& compiled, const VhostContent& vhost);
@@ -41,13 +40,12 @@ class DefinitionUse {
  private:
   // A policy whose cost grows with its objects: it federates them, or names their mirrors.
   struct Multiplier {
-    std::shared_ptr<const Policy> policy = nullptr;
-    std::shared_ptr<const Pattern> pattern = nullptr;
+    CompiledPolicy compiled = {};
     int64_t bytes_of_queue = 0;
     int64_t queues = 0;
     int64_t exchanges = 0;
-    void CountQueue(Sign sign, std::string_view name);
-    void CountExchange(Sign sign, std::string_view name);
+    void CountQueue(Sign sign, const PolicyMatches::Row& row);
+    void CountExchange(Sign sign, std::string_view name, const PolicyMatches::Row& row);
   };
   int64_t UpstreamsOf(const Policy& policy) const;
 

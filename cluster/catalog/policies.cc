@@ -49,20 +49,21 @@ struct Choices {
   const Policy* first = nullptr;  // The one of them that precedes the others.
 };
 
-Choices ChoicesFor(const PolicyMap& policies, std::string_view name, QueueType type) {
+Choices ChoicesFor(const VhostContent& vhost, PolicyKind kind, std::string_view name,
+                   QueueType type) {
   Choices choices;
-  for (const auto& [policy_name, compiled] : policies) {
+  if (vhost.Policies(kind).empty()) return choices;
+  const PolicyMatches::Row row = vhost.matches.Of(name);
+  for (const auto& [policy_name, compiled] : vhost.Policies(kind)) {
     const Policy& policy = *compiled.policy;
-    if (compiled.pattern == nullptr || !AppliesTo(policy.apply_to, type)) continue;
+    if (!AppliesTo(policy.apply_to, type)) continue;
     // This version skips the most policies, so its choice has the lowest priority.
     if (!Precedes(policy, choices.by_version[kRabbitMq312])) continue;
-    if (!compiled.pattern->Matches(name)) continue;
-    const PolicyReach reach = ReachOf(type, policy);
-    if (reach.versions.none()) continue;
+    const auto versions = compiled.VersionsFor(type);
+    if (versions.none() || !row.Matches(compiled)) continue;
     if (Precedes(policy, choices.first)) choices.first = &policy;
     for (size_t i = 0; i < kRabbitMqVersions; ++i) {
-      if (reach.versions[i] && Precedes(policy, choices.by_version[i]))
-        choices.by_version[i] = &policy;
+      if (versions[i] && Precedes(policy, choices.by_version[i])) choices.by_version[i] = &policy;
     }
   }
   return choices;
@@ -105,14 +106,15 @@ auto SafetyOf(const Policy* policy, const amqp::Table& arguments) {
 
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
-// Returns the policy that the queue skips, if that is `policy` or `policy` applies instead.
-const Policy* FindSkipped(const VhostContent& vhost, PolicyKind kind, const Policy& policy,
-                          const Queue& queue) {
+// Returns the policy that the queue skips, if that is `compiled` or `compiled` applies instead.
+const Policy* FindSkipped(const VhostContent& vhost, PolicyKind kind,
+                          const CompiledPolicy& compiled, const Queue& queue) {
+  const Policy& policy = *compiled.policy;
   if (!AppliesTo(policy.apply_to, queue.type)) return nullptr;
-  if (ReachOf(queue.type, policy).versions.none()) return &policy;
+  if (compiled.VersionsFor(queue.type).none()) return &policy;
   if (queue.type != QueueType::kClassic || HeldFor(queue)) return nullptr;
   const std::string& applied = kind == PolicyKind::kUser ? queue.policy : queue.operator_policy;
-  const Policy* const first = ChoicesFor(vhost.Policies(kind), queue.name, queue.type).first;
+  const Policy* const first = ChoicesFor(vhost, kind, queue.name, queue.type).first;
   return NameOf(first) != applied && (first == &policy || applied == policy.name) ? first : nullptr;
 }
 
@@ -133,8 +135,8 @@ std::vector<std::string> DescribeSkips(const VhostContent& vhost, PolicyKind kin
                                        const CompiledPolicy& stored) {
   std::map<std::pair<QueueType, std::string>, std::vector<std::string_view>> skipping;
   for (const auto& [name, queue] : vhost.queues) {
-    if (!stored.pattern->Matches(name)) continue;
-    if (const Policy* const skipped = FindSkipped(vhost, kind, *stored.policy, *queue))
+    if (!vhost.matches.Of(name).Matches(stored)) continue;
+    if (const Policy* const skipped = FindSkipped(vhost, kind, stored, *queue))
       skipping[{queue->type, skipped->name}].emplace_back(name);
   }
   std::vector<std::string> notes;
@@ -150,7 +152,7 @@ std::vector<std::string> DescribeSkips(const VhostContent& vhost, PolicyKind kin
 
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
                          QueueType type, const amqp::Table& arguments) {
-  const Choices choices = ChoicesFor(vhost.Policies(kind), name, type);
+  const Choices choices = ChoicesFor(vhost, kind, name, type);
   // A client must not escape an operator's limit by its choice of arguments.
   const amqp::Table none;
   const amqp::Table& counted = kind == PolicyKind::kUser ? arguments : none;
@@ -163,11 +165,11 @@ const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string
 
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {
   const Policy* best = nullptr;
+  const PolicyMatches::Row row = vhost.matches.Of(name);
   for (const auto& [policy_name, compiled] : vhost.Policies(PolicyKind::kUser)) {
     const Policy& policy = *compiled.policy;
     if (policy.apply_to != ApplyTo::kAll && policy.apply_to != ApplyTo::kExchanges) continue;
-    if (Precedes(policy, best) && compiled.pattern != nullptr && compiled.pattern->Matches(name))
-      best = &policy;
+    if (Precedes(policy, best) && row.Matches(compiled)) best = &policy;
   }
   return best;
 }
@@ -187,11 +189,9 @@ const Policy* FindSlowPolicy(const VhostContent& vhost, PolicyKind kind, std::st
                              PatternBudget* budget) {
   const uint64_t allowed = std::min<uint64_t>(budget->left(), 12'000 + 32 * name.size());
   PatternBudget of_name(allowed);
+  const PolicyMatches::Row row = vhost.matches.Of(name);
   for (const auto& [policy_name, compiled] : vhost.Policies(kind)) {
-    if (compiled.pattern != nullptr &&
-        compiled.pattern->Compare(name, &of_name) == Pattern::Result::kAborted) {
-      return compiled.policy.get();
-    }
+    if (row.Compare(compiled, &of_name) == Pattern::Result::kAborted) return compiled.policy.get();
   }
   budget->Spend(allowed - of_name.left());
   return nullptr;

@@ -18,7 +18,7 @@ namespace {
 
 // Refuses the policies if comparing them with the existing names takes too long.
 Refusal CheckPatterns(const VhostContent& content, PolicyKind policies) {
-  PatternBudget budget = PatternBudget::ForNames(content.queues.size() + content.exchanges.size());
+  PatternBudget budget = content.BudgetForAllNames();
   const auto check = [&](const char* kind, const auto& objects) -> Refusal {
     for (const auto& [name, object] : objects) {
       const Policy* const slow = FindSlowPolicy(content, policies, name, &budget);
@@ -78,17 +78,18 @@ void ResolveExchanges(const std::string& vhost, MayChange may_change, Work& work
   }
 }
 
-// Call after the policy was set or deleted. `before` is its earlier pattern, or null. A policy can
-// decide which other policy applies to a queue; see MatchQueue().
-void ResolveAffected(const Policy& changed, PolicyKind kind, const Pattern* before, Work& work) {
-  const PolicyMap& policies = work.state.FindVhost(changed.vhost)->Policies(kind);
-  const auto found = policies.find(changed.name);
-  const Pattern* const pattern = found == policies.end() ? nullptr : found->second.pattern.get();
-  if (pattern != nullptr && before != nullptr && pattern->text() == before->text())
-    before = nullptr;
+// Call after the policy was set or deleted. `before` is its earlier version, or empty. A policy
+// can decide which other policy applies to a queue; see MatchQueue().
+void ResolveAffected(const Policy& changed, PolicyKind kind, const CompiledPolicy& before,
+                     Work& work) {
+  const VhostContent& content = *work.state.FindVhost(changed.vhost);
+  const auto found = content.Policies(kind).find(changed.name);
+  const CompiledPolicy now =
+      found == content.Policies(kind).end() ? CompiledPolicy() : found->second;
   const auto may_change = [&](const std::string& name, const std::string& policy) {
-    return policy == changed.name || (pattern != nullptr && pattern->Matches(name)) ||
-           (before != nullptr && before->Matches(name));
+    if (policy == changed.name) return true;
+    const PolicyMatches::Row row = content.matches.Of(name);
+    return row.Matches(now) || row.Matches(before);
   };
   ResolveQueues(changed.vhost, kind, may_change, work);
   if (kind == PolicyKind::kUser) ResolveExchanges(changed.vhost, may_change, work);
@@ -118,15 +119,15 @@ void TryNewReach(PolicyKind kind, const Shared<Policy>& old, Work& work) {
   const Shared<Policy> made = std::move(renewed);
   work.state.PutPolicy(kind, made);
   const VhostContent& content = *work.state.FindVhost(old->vhost);
-  const auto pattern = content.Policies(kind).find(old->name)->second.pattern;
+  const CompiledPolicy compiled = content.Policies(kind).find(old->name)->second;
   for (const auto& [name, queue] : content.queues) {
-    if (pattern == nullptr || !pattern->Matches(name)) continue;
+    if (!content.matches.Of(name).Matches(compiled)) continue;
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);
     if (MayLoseMore(*queue, resolved)) return work.state.PutPolicy(kind, old);
   }
   work.changes.emplace_back(PolicyPut{kind, made});
-  ResolveAffected(*made, kind, nullptr, work);
+  ResolveAffected(*made, kind, {}, work);
 }
 
 void TryNewReaches(const std::string& vhost, Work& work) {
@@ -160,7 +161,9 @@ Refusal Apply(const PutPolicy& command, Work& work) {
   }
 
   const auto made = std::make_shared<const Policy>(wanted);
-  const auto old_pattern = before == nullptr ? nullptr : found->second.pattern;
+  const CompiledPolicy replaced = before == nullptr ? CompiledPolicy() : found->second;
+  // Keeps the column of the pattern until the policy is stored.
+  const CompiledPolicy learned = work.state.LearnPolicy(made, content->BudgetForAllNames());
   work.state.PutPolicy(command.kind, made);
   if (Refusal refusal = CheckPatterns(*content, command.kind)) {
     work.state.RemovePolicy(command.kind, *made);
@@ -168,7 +171,7 @@ Refusal Apply(const PutPolicy& command, Work& work) {
     return refusal;
   }
   work.changes.emplace_back(PolicyPut{command.kind, made});
-  ResolveAffected(*made, command.kind, old_pattern.get(), work);
+  ResolveAffected(*made, command.kind, replaced, work);
   return std::nullopt;
 }
 
@@ -180,11 +183,10 @@ Refusal Apply(const DeletePolicy& command, Work& work) {
   if (found == policies.end()) {
     return NotFound({.kind = "policy", .name = command.name, .vhost = command.vhost});
   }
-  const Shared<Policy> policy = found->second.policy;
-  const auto pattern = found->second.pattern;
-  work.state.RemovePolicy(command.kind, *policy);
-  work.changes.emplace_back(PolicyGone{command.kind, policy});
-  ResolveAffected(*policy, command.kind, pattern.get(), work);
+  const CompiledPolicy deleted = found->second;
+  work.state.RemovePolicy(command.kind, *deleted.policy);
+  work.changes.emplace_back(PolicyGone{command.kind, deleted.policy});
+  ResolveAffected(*deleted.policy, command.kind, deleted, work);
   return std::nullopt;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 
 #include "base/check.h"
 
@@ -41,6 +42,36 @@ typename Map::mapped_type Take(Map& map, const Key& key) {
 // True for exchanges that every vhost has by default; they are not counted.
 bool IsBuiltIn(const Exchange& exchange) {
   return exchange.name.empty() || exchange.name.starts_with("amq.");
+}
+
+// Stops at the first slow comparison, for which a command would be refused.
+void LearnNames(VhostContent* content, PatternBudget budget) {
+  const auto learn = [&](const auto& each) { return content->matches.Learn(each.first, &budget); };
+  if (std::all_of(content->queues.begin(), content->queues.end(), learn))
+    std::ignore = std::all_of(content->exchanges.begin(), content->exchanges.end(), learn);
+}
+
+// Call before a name is added. Its row would be as long as if the deleted policies still existed,
+// and no quota counts that.
+void CompactMatches(VhostContent* content) {
+  constexpr size_t kSpareColumns = 64;
+  const size_t most =
+      2 * (content->policies[0].size() + content->policies[1].size()) + kSpareColumns;
+  const auto is_dense = [most](const PolicyMap& policies) {
+    return std::all_of(policies.begin(), policies.end(), [most](const auto& each) {
+      return each.second.column < most || each.second.column == SIZE_MAX;
+    });
+  };
+  if (std::ranges::all_of(content->policies, is_dense)) return;
+  content->matches = PolicyMatches();
+  for (PolicyMap& policies : content->policies) {
+    for (auto& [name, each] : policies) each = content->matches.Compile(each.policy);
+  }
+  LearnNames(content, content->BudgetForAllNames());
+  for (const auto& [name, each] : content->Policies(PolicyKind::kUser)) {
+    content->use.Count(kUncounted, each, *content);  // It has copies with the old columns.
+    content->use.Count(kCounted, each, *content);
+  }
 }
 
 }  // namespace
@@ -129,20 +160,24 @@ void State::PutQueue(const Shared<Queue>& queue) {
   groups_.insert_or_assign(queue->group, queue);
   if (queue->owner) owned_.insert({*queue->owner, queue->group});
   VhostContent& content = Content(queue->vhost);
+  if (!content.queues.contains(queue->name)) CompactMatches(&content);
   const Shared<Queue> before = Replace(content.queues, queue->name, queue);
-  content.use.Count(kCounted, *queue);
+  const PolicyMatches::Row row = content.matches.Of(queue->name);
+  content.use.Count(kCounted, *queue, row);
   WARREN_CHECK(before == nullptr || before->group == queue->group);
   if (before == nullptr) {
     OnRollback([this, queue] { RemoveQueue(*queue); });
   } else {
-    content.use.Count(kUncounted, *before);
+    content.use.Count(kUncounted, *before, row);
     OnRollback([this, before] { PutQueue(before); });
   }
 }
 
 void State::RemoveQueue(const Queue& queue) {
-  const Shared<Queue> removed = Take(Content(queue.vhost).queues, queue.name);
-  Content(removed->vhost).use.Count(kUncounted, *removed);
+  VhostContent& content = Content(queue.vhost);
+  const Shared<Queue> removed = Take(content.queues, queue.name);
+  content.use.Count(kUncounted, *removed, content.matches.Of(removed->name));
+  if (!content.exchanges.contains(removed->name)) content.matches.Forget(removed->name);
   groups_.erase(removed->group);
   if (removed->owner) owned_.erase({*removed->owner, removed->group});
   OnRollback([this, removed] { PutQueue(removed); });
@@ -150,13 +185,15 @@ void State::RemoveQueue(const Queue& queue) {
 
 void State::PutExchange(const Shared<Exchange>& exchange) {
   VhostContent& content = Content(exchange->vhost);
+  if (!content.exchanges.contains(exchange->name)) CompactMatches(&content);
   const Shared<Exchange> before = Replace(content.exchanges, exchange->name, exchange);
-  content.use.Count(kCounted, *exchange);
+  const PolicyMatches::Row row = content.matches.Of(exchange->name);
+  content.use.Count(kCounted, *exchange, row);
   if (before == nullptr) {
     if (!IsBuiltIn(*exchange)) ++exchanges_;
     OnRollback([this, exchange] { RemoveExchange(*exchange); });
   } else {
-    content.use.Count(kUncounted, *before);
+    content.use.Count(kUncounted, *before, row);
     OnRollback([this, before] { PutExchange(before); });
   }
 }
@@ -164,7 +201,8 @@ void State::PutExchange(const Shared<Exchange>& exchange) {
 void State::RemoveExchange(const Exchange& exchange) {
   VhostContent& content = Content(exchange.vhost);
   const Shared<Exchange> removed = Take(content.exchanges, exchange.name);
-  content.use.Count(kUncounted, *removed);
+  content.use.Count(kUncounted, *removed, content.matches.Of(removed->name));
+  if (!content.queues.contains(removed->name)) content.matches.Forget(removed->name);
   if (!IsBuiltIn(*removed)) --exchanges_;
   OnRollback([this, removed] { PutExchange(removed); });
 }
@@ -250,9 +288,8 @@ void State::RemoveTopic(const TopicPermission& permission) {
 // ---- Policies, parameters, settings -------------------------------------------------------------
 
 void State::PutPolicy(PolicyKind kind, const Shared<Policy>& policy) {
-  auto pattern = Pattern::Compile(policy->pattern);
-  CompiledPolicy compiled{.policy = policy, .pattern = pattern.ok() ? *pattern : nullptr};
   VhostContent& content = Content(policy->vhost);
+  CompiledPolicy compiled = content.matches.Compile(policy);
   const auto [at, added] = content.policies[Slot(kind)].try_emplace(policy->name);
   const CompiledPolicy before = std::exchange(at->second, std::move(compiled));
   if (kind == PolicyKind::kUser) {
@@ -271,6 +308,25 @@ void State::RemovePolicy(PolicyKind kind, const Policy& policy) {
   const CompiledPolicy removed = Take(content.policies[Slot(kind)], policy.name);
   if (kind == PolicyKind::kUser) content.use.Count(kUncounted, removed, content);
   OnRollback([this, kind, removed] { PutPolicy(kind, removed.policy); });
+}
+
+CompiledPolicy State::LearnPolicy(const Shared<Policy>& policy, PatternBudget budget) {
+  VhostContent& content = Content(policy->vhost);
+  CompiledPolicy compiled = content.matches.Compile(policy);
+  LearnNames(&content, budget);
+  return compiled;
+}
+
+void State::LearnName(std::string_view vhost, std::string_view name) {
+  if (!vhosts_.contains(vhost)) return;
+  VhostContent& content = Content(vhost);
+  PatternBudget budget = PatternBudget::ForNames(1);
+  if (content.queues.contains(name) || content.exchanges.contains(name))
+    content.matches.Learn(name, &budget);
+}
+
+void State::LearnAll() {
+  for (auto& [name, content] : vhosts_) LearnNames(&content, content.BudgetForAllNames());
 }
 
 void State::PutParameter(const Shared<Parameter>& parameter) {

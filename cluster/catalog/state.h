@@ -19,6 +19,7 @@
 #include "cluster/catalog/binding_index.h"
 #include "cluster/catalog/definition_use.h"
 #include "cluster/catalog/pattern.h"
+#include "cluster/catalog/policy_matches.h"
 #include "cluster/catalog/records.h"
 
 namespace warren::cluster {
@@ -31,11 +32,6 @@ using ByName = absl::btree_map<std::string, Shared<T>, std::less<>>;
 template <typename T>
 using ByTwoNames = absl::btree_map<std::pair<std::string, std::string>, Shared<T>, std::less<>>;
 
-struct CompiledPolicy {
-  Shared<Policy> policy;
-  // Null if the pattern is invalid; then it matches nothing.
-  std::shared_ptr<const Pattern> pattern;
-};
 using PolicyMap = absl::btree_map<std::string, CompiledPolicy, std::less<>>;
 
 // The objects of a vhost.
@@ -49,8 +45,12 @@ struct VhostContent {
   std::array<PolicyMap, 2> policies;   // By PolicyKind, see Policies().
   ByTwoNames<Parameter> parameters;    // By component and name.
   DefinitionUse use;
+  PolicyMatches matches;
 
   uint64_t DefinitionBytes() const { return use.Bytes(*this); }
+  PatternBudget BudgetForAllNames() const {
+    return PatternBudget::ForNames(queues.size() + exchanges.size());
+  }
   const PolicyMap& Policies(PolicyKind kind) const {
     return policies[static_cast<size_t>(kind) - 1];
   }
@@ -145,6 +145,13 @@ class State {
   void SetNextGroup(GroupId group);
   void AddLostGroup(GroupId group);
   void AddLastHistory(GroupId group, std::string history);  // Forgets the oldest one beyond 4,096.
+
+  // --- These only make later commands faster; see PolicyMatches.
+  // Compares the names of the policy's vhost with all patterns, including this one, within the
+  // budget. Keep the result until the policy is stored. Requires: the vhost exists.
+  CompiledPolicy LearnPolicy(const Shared<Policy>& policy, PatternBudget budget);
+  void LearnName(std::string_view vhost, std::string_view name);  // If an object has this name.
+  void LearnAll();
 
   // --- Transactions. They may be nested. Pointers into the state become invalid with a rollback.
   void Begin();
