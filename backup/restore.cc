@@ -52,6 +52,32 @@ int64_t ClockShiftOf(const Manifest& manifest, const RestoreReply& node) {
   return IsOwnBackup(manifest, node) ? std::max<int64_t>(rounded, 0) : rounded;
 }
 
+// Warns about the queues in which dead letters of `queue`, or for it, may wait for a quota. They
+// are not restored with it, because their letters also go to other queues.
+void NameWaitingLetters(const cluster::State& backup, const std::string& vhost,
+                        const std::string& queue, std::vector<std::string>* warnings) {
+  constexpr char kPrefix[] = "amq.dead-letters-";
+  constexpr size_t kOthersMax = 10;
+  const auto content = backup.vhosts().find(vhost);
+  if (content == backup.vhosts().end() || queue.starts_with(kPrefix)) return;
+  std::vector<std::string> names;
+  size_t others = 0;
+  for (const auto& [name, record] : content->second.queues) {
+    if (!name.starts_with(kPrefix)) continue;
+    const std::string source(record->arguments.FindText("x-dead-letters-of").value_or(""));
+    if (source == queue || ++others <= kOthersMax)
+      names.push_back(absl::StrCat("'", name, "' (of '", source, "')"));
+  }
+  if (names.empty()) return;
+  if (others > kOthersMax) names.push_back(absl::StrCat("and ", others - kOthersMax, " more"));
+  warnings->push_back(absl::StrCat(
+      "dead letters of or for ", NameOfQueue(vhost, queue),
+      " may have waited for a quota in queues that this restore leaves out: ",
+      absl::StrJoin(names, ", "),
+      "; --dry-run without --queue counts them, and --queue NAME --append sends those of one queue"
+      " to all their targets"));
+}
+
 }  // namespace
 
 absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft::LogTime> time) {
@@ -175,6 +201,8 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
   for (const ReplayedQueue& queue : replay_->queues())
     WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
   if (options_.appends) NameRestoredEarlier();
+  if (options_.queue)
+    NameWaitingLetters(replay_->definitions(), *options_.vhost, *options_.queue, &warnings_);
   warnings_.insert(warnings_.end(), hidden.begin(), hidden.end());
   WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> losses, NameLosses(archive_));
   warnings_.insert(warnings_.end(), losses.begin(), losses.end());
@@ -423,8 +451,9 @@ absl::Status Restore::SendContents(bool appends) {
     for (const raft::Entry& entry : piece.entries) {
       if (standby::CopyLog::IsRecord(entry)) continue;  // In a backup of a standby.
       unsent -= job.filler->bytes();
-      WARREN_RETURN_IF_ERROR(job.filler->Add(entry));
-      if (job.filler->bytes() >= kStepBytes) WARREN_RETURN_IF_ERROR(job.filler->Send());
+      absl::Status added = job.filler->Add(entry);
+      if (added.ok() && job.filler->bytes() >= kStepBytes) added = job.filler->Send();
+      if (!added.ok()) return added;
       unsent += job.filler->bytes();
     }
     if (unsent < kUnsentBytesMax) return absl::OkStatus();
@@ -440,7 +469,8 @@ absl::Status Restore::SendContents(bool appends) {
     for (const standby::Item& item : read->batch.items) {
       const auto* const piece = std::get_if<standby::Piece>(&item);
       const auto found = piece == nullptr ? filled.end() : filled.find(piece->queue);
-      if (found != filled.end()) WARREN_RETURN_IF_ERROR(add(*piece, *found->second));
+      if (found == filled.end()) continue;
+      if (absl::Status added = add(*piece, *found->second); !added.ok()) return added;
     }
   }
   for (const auto& [source, job] : filled) {

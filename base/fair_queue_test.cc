@@ -56,6 +56,19 @@ TEST(FairQueueTest, OnlyPrivilegedSharesUseTheReserve) {
   EXPECT_EQ(TakeAll(&queue), "r");
 }
 
+TEST(FairQueueTest, TheSharesOfATenantLeaveAThirdOfThePlacesAndOfTheRoom) {
+  FairQueue<char> queue({.running_max = 6, .waiting_max = 9});
+  for (const char* const owner : {"a", "b", "c", "d", "e", "f"})
+    Push(&queue, {.owner = owner, .tenant = "large"}, 1);
+  const Share other{.owner = "x", .tenant = "small"};
+  EXPECT_FALSE(queue.HasRoom({.owner = "g", .tenant = "large"}));
+  EXPECT_TRUE(queue.HasRoom(other));
+  EXPECT_EQ(TakeAll(&queue), "abcd");
+  Push(&queue, other, 1);
+  queue.Finish({"a"});
+  EXPECT_EQ(TakeAll(&queue), "xe");
+}
+
 TEST(FairQueueTest, OneShareFillsOnlyHalfOfTheRoom) {
   FairQueue<char> queue({.waiting_max = 8});
   Push(&queue, {"a"}, 3);

@@ -19,6 +19,11 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
       catalog_(&publisher_, {&members_, &queues_}, platform.logger) {
   catalog_.SetDisk(std::move(platform.disk));
   catalog_.SetPlantedBug(config->planted_bug);
+  catalog_.SetQueueGate([this](const std::string& vhost) {
+    const std::shared_ptr<VhostQuota> quota = shared_.quotas.Find(vhost);
+    return quota != nullptr && quota->IsFarBeyondMemory() ? quota->WhyStopped(Quota::kMemoryBytes)
+                                                          : "";
+  });
   // Operators lower the limit for a while to block publishers, which must not stop declarations.
   catalog_.SetDefaultQuota([this] {
     const Resources resources = shared_.alarms.Get().resources;
@@ -133,7 +138,7 @@ ShardBroker& BrokerCore::HomeOf(GroupId group) const {
 
 void BrokerCore::OnDeadLetters(GroupId group,
                                std::span<const replication::DeadLetterWithContent> letters) {
-  HomeOf(group).TakeDeadLetters(group, letters);
+  HomeOf(group).dead_letters().Of(group).Take(group, letters);
 }
 
 }  // namespace warren::broker

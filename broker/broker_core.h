@@ -89,7 +89,10 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   // ---- Events of queues, called on the shards of their groups
 
   bool HasRoom(replication::GroupId group) const override {
-    return HomeOf(group).HasRoomForDeadLetters(group);
+    return HomeOf(group).dead_letters().HasRoom(group);
+  }
+  std::shared_ptr<void> Reserve(replication::GroupId group, uint64_t bytes) override {
+    return HomeOf(group).dead_letters().Of(group).Reserve(bytes);
   }
   void OnDeadLetters(replication::GroupId group,
                      std::span<const replication::DeadLetterWithContent> letters) override;

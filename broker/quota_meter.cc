@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/catalog/queue_types.h"
+#include "broker/limits/message_memory.h"
 #include "replication/protocol/versions.h"
 #include "replication/session/queue_replica.h"
 
@@ -32,6 +33,12 @@ uint64_t MemoryOfIds(const replication::Group& group, const QueueMachineType& ty
   return bytes - std::min<uint64_t>(bytes, is_stream ? 64 << 10 : 4 << 10);
 }
 
+// The messages of a stream have no state.
+uint64_t MemoryOfMessages(const replication::Group& group, const queue::Counts& counts) {
+  if (group.kind() == replication::GroupKind::kStream) return 0;
+  return (counts.total() + counts.delayed + PendingLettersOf(group)) * kMemoryPerMessage;
+}
+
 }  // namespace
 
 QuotaMeter::QuotaMeter(Platform platform)
@@ -40,6 +47,7 @@ QuotaMeter::QuotaMeter(Platform platform)
 }
 
 void QuotaMeter::Tick() {
+  MeasureOldRecords();
   if (!has_timer_) Run();
 }
 
@@ -55,6 +63,32 @@ void QuotaMeter::Run() {
   if (has_timer_ || now >= measure_all_at_) MeasureChanged(now);
   ReleaseReservations();
   if (platform_.reports) ReportAll(now);
+}
+
+void QuotaMeter::ChargeUntilFreed(const std::shared_ptr<const cluster::Queue>& record) {
+  const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(record->vhost);
+  if (quota != nullptr && quota->limits_publishers())
+    old_records_[record->vhost].records.push_back(record);
+}
+
+void QuotaMeter::MeasureOldRecords() {
+  constexpr uint64_t kRecordBytes = 2 << 10;  // With the handle that refers to it.
+  constexpr uint64_t kFreeBytes = 256 << 10;  // So that an idle vhost shows 0.
+  for (auto& [vhost, old] : old_records_) {
+    uint64_t bytes = 0;
+    std::erase_if(old.records, [&bytes](const auto& each) {
+      const std::shared_ptr<const cluster::Queue> record = each.lock();
+      if (record != nullptr) bytes += kRecordBytes + record->arguments.bytes().size();
+      return record == nullptr;
+    });
+    if (old.charge.quota() == nullptr)
+      old.charge = QuotaCharge(platform_.quotas->Find(vhost), VhostQuota::Gauge::kMemory);
+    old.charge.Set(bytes - std::min(bytes, kFreeBytes));
+  }
+  std::erase_if(old_records_, [this](const auto& each) {
+    return each.second.records.empty() ||
+           each.second.charge.quota() != platform_.quotas->Find(each.first).get();
+  });
 }
 
 // ---- Stored bytes -------------------------------------------------------------------------------
@@ -104,16 +138,18 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
     return true;
   }
   const queue::Counts counts = type->counts(*group->machine());
-  const uint64_t ids =
-      counts_here && quota->limits_publishers() ? MemoryOfIds(*group, *type, counts) : 0;
+  const bool charges_state = counts_here && quota->limits_publishers();
+  const uint64_t states = charges_state ? MemoryOfMessages(*group, counts) : 0;
+  const uint64_t memory = charges_state ? states + MemoryOfIds(*group, *type, counts) : 0;
   Measured& measured = measured_[queue.group];
   if (measured.ids.quota() != quota.get())
     measured.ids = QuotaCharge(quota, VhostQuota::Gauge::kStoredInMemory);
-  measured.ids.Set(ids);
+  measured.ids.Set(memory);
   uint64_t bytes = counts.total_bytes() + counts.delayed_bytes;  // Of a queue: only the bodies.
   bool is_exact = true;
   if (group->kind() == replication::GroupKind::kQueue) {
-    const uint64_t entries = std::min(measured.entries, counts.total() + counts.delayed);
+    const uint64_t entries =
+        std::min(measured.entries, counts.total() + counts.delayed) + PendingLettersOf(*group) / 8;
     absl::Duration pause = kSearchPausePerEntry * static_cast<int64_t>(entries);
     if (!quota->limits_publishers()) pause *= kSearchPauseFactorWithoutQuota;
     is_exact = !measured.searched_at || now >= *measured.searched_at + pause;
@@ -128,13 +164,14 @@ bool QuotaMeter::Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota
     }
     bytes = std::max(bytes, group->entry_sizes().bytes());
   }
+  if (queue.is_on_disk()) bytes -= std::min(bytes, states);  // They count as stored bytes, too.
   const auto gauge =
       queue.is_on_disk() ? VhostQuota::Gauge::kStored : VhostQuota::Gauge::kStoredInMemory;
   if (measured.charge.quota() != quota.get() || measured.charge.gauge() != gauge)
     measured.charge = QuotaCharge(std::move(quota), gauge);
   measured.charge.Set(counts_here ? bytes : 0);
-  if (bytes == 0 && ids == 0) measured_.erase(queue.group);
-  return is_exact;
+  if (bytes == 0 && memory == 0) measured_.erase(queue.group);
+  return is_exact && PendingLettersOf(*group) == 0;  // They leave without an entry.
 }
 
 void QuotaMeter::KeepUntilMeasured(replication::GroupId group, QuotaCharge reserved) {

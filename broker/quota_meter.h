@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
@@ -38,6 +40,8 @@ class QuotaMeter {
   void Tick();  // Call about once a second.
   void OnQuotaSet();
   void OnQueueChanged(replication::GroupId group) { due_.insert(group); }
+  // Charges the record of a deleted or changed queue for as long as clients or letters refer to it.
+  void ChargeUntilFreed(const std::shared_ptr<const cluster::Queue>& record);
   // Call after the reserved bytes were passed to the queue's handle.
   void KeepUntilMeasured(replication::GroupId group, QuotaCharge reserved);
   // Reserves bytes and keeps them, for a caller that then passes them to the queue's handle.
@@ -52,7 +56,13 @@ class QuotaMeter {
     uint64_t entries = 0;                            // At that time.
   };
 
+  struct OldRecords {
+    std::vector<std::weak_ptr<const cluster::Queue>> records;
+    QuotaCharge charge;
+  };
+
   void Run();
+  void MeasureOldRecords();
   void MeasureChanged(base::MonotonicTime now);
   // Returns false if the result may be too high; repeat the call later then.
   bool Measure(const cluster::Queue& queue, std::shared_ptr<VhostQuota> quota,
@@ -68,6 +78,7 @@ class QuotaMeter {
   absl::btree_set<replication::GroupId> without_quota_;          // Due at measure_all_at_.
   absl::btree_map<replication::GroupId, Measured> measured_;     // Without empty queues.
   absl::btree_map<replication::GroupId, QuotaCharge> reserved_;  // Since the last run.
+  std::map<std::string, OldRecords> old_records_;                // By vhost.
   base::MonotonicTime measure_all_at_;
   base::MonotonicTime report_all_at_;
   std::optional<base::MonotonicTime> first_report_at_;

@@ -294,6 +294,8 @@ void ShardBroker::Tick() {
   directory_->Tick();
   replica_reconciler_->Tick();
   flow_source_->Tick();
+  for (const auto& [group, queue] : ending_queues_) quota_meter_->OnQueueChanged(group);
+  std::erase_if(ending_queues_, [this](const auto& each) { return !shard_->Find(each.first); });
   if (serves_) quota_meter_->Tick();
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
@@ -411,7 +413,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns =
         (put != nullptr && (put->queue->has_moved || put->config_changed || put->queue->kept)) ||
-        (gone != nullptr && gone->queue->is_replicated()) ||
+        (gone != nullptr && (gone->queue->is_replicated() || gone->queue->dead_letter.enabled)) ||
         (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
         BeginsNewHistory(change) || std::holds_alternative<cluster::ExchangeGone>(change) ||
         std::holds_alternative<cluster::BindingRemoved>(change) ||
@@ -433,6 +435,7 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
   exchange_watchers_.OnChanges(changes);
   LeaveKeptQueues(changes);
+  LeaveEndingQueues(changes);
   if (std::ranges::any_of(changes, BeginsNewHistory)) {
     handles_->confirms().RefuseIf([](GroupId) { return true; });
     clients_.DisconnectIf(
@@ -442,6 +445,8 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) handles_->OnMoved(put->queue);
+    if (const auto* gone = std::get_if<cluster::VhostGone>(&change))
+      DropLettersOf(gone->vhost->name);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
       const cluster::Queue& queue = *gone->queue;
       const bool was_served_here =
@@ -455,14 +460,17 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
 }
 
 void ShardBroker::OnQueues(std::vector<QueueNews> news) {
-  std::erase_if(ending_queues_, [this](const auto& each) { return !shard_->Find(each.first); });
   for (QueueNews& each : news) {
     const GroupId group = each.queue->group;
     quota_meter_->OnQueueChanged(group);
+    if (const QueuePointer old = FindQueue(group);
+        old != nullptr && (each.gone || old != each.queue))
+      quota_meter_->ChargeUntilFreed(old);
     if (each.gone) {
       queues_.erase(group);
-      if (each.queue->owner && each.queue->dead_letter.enabled) ending_queues_[group] = each.queue;
+      if (each.queue->dead_letter.enabled) ending_queues_[group] = each.queue;
     } else {
+      ending_queues_.erase(group);  // A merge after a partition can adopt the group.
       queues_[group] = std::move(each.queue);
       replica_reconciler_->OnChanged(group);
     }

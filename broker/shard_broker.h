@@ -32,7 +32,7 @@
 #include "broker/clients/unfinished_bodies.h"
 #include "broker/config.h"
 #include "broker/count_exchange.h"
-#include "broker/dead_letters/dead_letter_publisher.h"
+#include "broker/dead_letters/vhost_publishers.h"
 #include "broker/events/system_event_publisher.h"
 #include "broker/exchange_history.h"
 #include "broker/limits/alarm_state.h"
@@ -172,12 +172,8 @@ class ShardBroker {
   QueueHandles& handles() { return *handles_; }
   SiteHost& sites() { return *sites_; }  // Requires: this is the catalog's shard.
 
-  bool HasRoomForDeadLetters(replication::GroupId of) const { return dead_letters_.HasRoom(of); }
+  VhostPublishers& dead_letters() { return dead_letters_; }
   // Events of this shard's groups. They are processed later.
-  void TakeDeadLetters(replication::GroupId group,
-                       std::span<const replication::DeadLetterWithContent> letters) {
-    dead_letters_.Take(group, letters);
-  }
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters);
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
   void OnUnused(replication::GroupId group);
@@ -189,6 +185,10 @@ class ShardBroker {
   class History;
 
   std::shared_ptr<const cluster::Queue> FindQueue(replication::GroupId group) const;
+  std::shared_ptr<const cluster::Queue> FindQueueOrEnding(replication::GroupId group) const;
+  bool HasLettersToHandOver();
+  void LeaveEndingQueues(const std::vector<cluster::Change>& changes);
+  void DropLettersOf(const std::string& deleted_vhost);
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
   void Defer(absl::AnyInvocable<void()> task);
   void OnChanges(const std::vector<cluster::Change>& changes);
@@ -226,11 +226,12 @@ class ShardBroker {
   std::unique_ptr<ReplicaReconciler> replica_reconciler_;
   std::unique_ptr<FlowSource> flow_source_;
   std::unique_ptr<QuotaMeter> quota_meter_;
-  DeadLetterPublisher dead_letters_;
-  bool serves_ = false;  // The catalog and the groups are reconciled.
+  VhostPublishers dead_letters_;
+  uint64_t handed_over_version_ = 0;  // Of the site, when a switchover last found no letters here.
+  bool serves_ = false;               // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.
   absl::btree_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
-  // Deleted exclusive queues whose groups may still have dead letters.
+  // Deleted queues whose groups may still have dead letters.
   std::map<replication::GroupId, std::shared_ptr<const cluster::Queue>> ending_queues_;
 
   SystemEventPublisher event_publisher_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "broker/catalog/queue_types.h"
@@ -49,6 +50,56 @@ bool ReachesMajority(const Shard& shard) {
 
 }  // namespace
 
+QueuePointer ShardBroker::FindQueueOrEnding(GroupId group) const {
+  const auto ending = ending_queues_.find(group);
+  return ending == ending_queues_.end() ? FindQueue(group) : ending->second;
+}
+
+// At-most-once letters have left their queues, so the standby gets them only in their targets.
+// Messages may go on expiring, so it is enough that the shard has caught up once.
+bool ShardBroker::HasLettersToHandOver() {
+  const std::shared_ptr<const Topology> topology = topology_->Current();
+  const cluster::Site& site = topology->site();
+  if (site.role != cluster::SiteRole::kHandingOver || site.version == handed_over_version_)
+    return false;
+  bool has_any = dead_letters_.IsBusy();
+  shard_->ForEachGroup([&](const replication::Group& group) {
+    const uint64_t letters = PendingLettersOf(group);
+    const QueuePointer queue = letters == 0 ? nullptr : FindQueueOrEnding(group.group());
+    if (queue == nullptr) return;
+    has_any = true;
+    logger_.Info("standby.switchover_awaits_letters",
+                 {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
+  });
+  if (!has_any) handed_over_version_ = site.version;
+  return has_any;
+}
+
+// Cancels the consumers of deleted queues whose groups still publish dead letters. The delay lets
+// the other groups end their sessions themselves. The cluster may adopt a provisional group.
+void ShardBroker::LeaveEndingQueues(const std::vector<cluster::Change>& changes) {
+  std::set<GroupId> groups;
+  for (const cluster::Change& change : changes) {
+    const auto* const gone = std::get_if<cluster::QueueGone>(&change);
+    if (gone != nullptr && gone->cause == cluster::DeletionCause::kRequest &&
+        gone->queue->dead_letter.enabled && gone->queue->group < cluster::kFirstProvisionalGroup)
+      groups.insert(gone->queue->group);
+  }
+  if (groups.empty()) return;
+  shard_->CallAt(shard_->Now() + absl::Seconds(1), [this, groups = std::move(groups)] {
+    shard_->EndSessionsTo([&groups](GroupId group) { return groups.contains(group); });
+  });
+}
+
+// A new vhost with that name must not get them.
+void ShardBroker::DropLettersOf(const std::string& deleted_vhost) {
+  std::erase_if(ending_queues_, [&](const auto& each) {
+    quota_meter_->OnQueueChanged(each.first);
+    return each.second->vhost == deleted_vhost;
+  });
+  dead_letters_.OnVhostDeleted(deleted_vhost);
+}
+
 void ShardBroker::AnswerDeadLetters(GroupId group, queue::ConfirmDeadLetters answers) {
   replication::Group* const found = shard_->Find(group);
   if (found == nullptr) return;
@@ -60,8 +111,9 @@ void ShardBroker::AnswerDeadLetters(GroupId group, queue::ConfirmDeadLetters ans
 
 void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
   counters_.dead_letters_unroutable += letters;
-  const auto queue = FindQueue(group);
-  if (queue == nullptr) return;  // The queue was deleted with its messages.
+  const auto queue = FindQueueOrEnding(group);
+  if (queue == nullptr)  // Its vhost was deleted.
+    return logger_.Warning("dead_letter.lost", {{"group", group.value()}, {"messages", letters}});
   logger_.Warning("dead_letter.lost",
                   {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
 }
@@ -135,36 +187,32 @@ void ShardBroker::BeginDeadLetters() {
   if (shared_->catalog->shard() == number_) {
     event_publisher_.OnChanges(topology_->Current(), {}, /*leads=*/false);
   }
-  dead_letters_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
-                         return topology_->Current();
-                       },
-                       .handles = handles_.get(),
-                       .router = router_.get(),
-                       .counters = &counters_,
-                       .find_queue =
-                           [this](replication::GroupId group) {
-                             const auto ending = ending_queues_.find(group);
-                             return ending == ending_queues_.end() ? FindQueue(group)
-                                                                   : ending->second;
-                           },
-                       .answer =
-                           [this](replication::GroupId group, queue::ConfirmDeadLetters answers) {
-                             AnswerDeadLetters(group, std::move(answers));
-                           },
-                       .wall_now =
-                           [this] {
-                             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
-                             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
-                           },
-                       .now = [this] { return shard_->Now(); },
-                       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-                       .logger = logger_,
-                       .quotas = &shared_->quotas,
-                       .directory = directory_.get(),
-                       .keep_until_measured =
-                           [this](replication::GroupId group, QuotaCharge charge) {
-                             quota_meter_->KeepUntilMeasured(group, std::move(charge));
-                           }});
+  dead_letters_.Begin(
+      {.topology = [this]() -> const std::shared_ptr<const Topology>& {
+         return topology_->Current();
+       },
+       .handles = handles_.get(),
+       .router = router_.get(),
+       .counters = &counters_,
+       .find_queue = [this](replication::GroupId group) { return FindQueueOrEnding(group); },
+       .answer =
+           [this](replication::GroupId group, queue::ConfirmDeadLetters answers) {
+             AnswerDeadLetters(group, std::move(answers));
+           },
+       .wall_now =
+           [this] {
+             const int64_t now = absl::ToUnixMicros(shard_->clock().WallNow());
+             return queue::Time(static_cast<uint64_t>(std::max<int64_t>(now, 0)));
+           },
+       .now = [this] { return shard_->Now(); },
+       .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
+       .logger = logger_,
+       .quotas = &shared_->quotas,
+       .directory = directory_.get(),
+       .keep_until_measured =
+           [this](replication::GroupId group, QuotaCharge charge) {
+             quota_meter_->KeepUntilMeasured(group, std::move(charge));
+           }});
 }
 
 }  // namespace warren::broker

@@ -15,7 +15,7 @@ void ShardBroker::BeginQuotas() {
       .shard = shard_,
       .quotas = &shared_->quotas,
       .handles = handles_.get(),
-      .find_queue = [this](auto group) { return FindQueue(group); },
+      .find_queue = [this](auto group) { return FindQueueOrEnding(group); },
       .count_members =
           [this] {
             const cluster::Catalog* const catalog = shared_->catalog->catalog();

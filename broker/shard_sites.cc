@@ -30,7 +30,8 @@ void ShardBroker::BeginSites() {
           [this](replication::ShardNo shard) { return shared_->shards[shard]->flow_source_.get(); },
       .random = shared_->random,
       // The clients are disconnected in a later task than the one that changes the topology.
-      .serves_clients = [this] { return is_active_site_; },
+      // Dead letters count as a client, because a switchover must wait for them too.
+      .serves_clients = [this] { return is_active_site_ || HasLettersToHandOver(); },
       .on_answer = [this](replication::NodeId from,
                           standby::Note note) { sites_->OnAnswer(from, std::move(note)); },
       .recent_bytes_max = config.recent_entries_bytes,

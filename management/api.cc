@@ -118,6 +118,30 @@ bool IsLargeTenant(broker::Broker& broker, const Caller& caller) {
   });
 }
 
+// Returns the only vhost that the user may enter, if the cluster has others; otherwise "". No
+// server is asked, so the users of LDAP and HTTP backends have none.
+std::string TenantOf(const broker::Principal& user, const broker::Topology& topology) {
+  cluster::AccessRules rules;
+  std::string tenant;
+  size_t count = 0;
+  topology.ForEachVhost([&](const broker::VhostView& vhost) {
+    const std::string& name = vhost.record().name;
+    if (count > 1 || user.Decide({.vhost = name}, topology, &rules) != broker::Decision::kAllowed)
+      return;
+    tenant = name;
+    ++count;
+  });
+  return count == 1 && topology.vhost_count() > 1 ? tenant : "";
+}
+
+base::Share ShareOf(const broker::Broker& broker, const Caller& caller, Lane lane) {
+  base::Share share{.owner = "user " + caller.identity,
+                    .is_privileged = std::ranges::count(caller.tags, "administrator") > 0};
+  if (lane == Lane::kCostlyChange && !share.is_privileged)
+    share.tenant = TenantOf(*caller.principal, *broker.topology());
+  return share;
+}
+
 net::HttpResponse NoSuchVhost(const Request& request) {
   const bool creates = request.http.method == "PUT" || request.http.method == "POST";
   return creates ? NotFound("vhost_not_found") : NotFound();
@@ -187,9 +211,7 @@ void Api::Receive(const net::HttpRequest& http, base::Callback<void(Reception)> 
                 [reception, broker = &context_.broker, lists_clients = ListsClients(*route),
                  done = std::move(done)](std::optional<Caller> login) mutable {
                   if (login && login->principal != nullptr) {
-                    reception.share = {
-                        .owner = "user " + login->identity,
-                        .is_privileged = std::ranges::count(login->tags, "administrator") > 0};
+                    reception.share = ShareOf(*broker, *login, reception.lane);
                     reception.may_wait_for_backend = login->principal->check_interval().has_value();
                     if (lists_clients && IsLargeTenant(*broker, *login))
                       reception.lane = Lane::kLargeRead;

@@ -35,6 +35,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - Each user has a share of the threads: 16 changes and 4 reads at a time, or fewer while other users are busy. Of the
   changes that take messages, set policies, are dry runs or have more than 64 KiB, 3 run at a time. Further requests wait
   for up to 20 seconds; beyond 256, they get 503. Administrators have a reserve. Deleting a user ends its requests.
+  In a cluster with several virtual hosts, the users who may enter only the same one run 4 of these costly changes together.
 - Without the tag `monitoring`, a list may take 4 % of the node's memory limit, and at least 6 MiB. A longer one gets 400.
   The global parameters that policymakers set may take a third of that.
 - After many failed logins, requests from the same address wait up to two seconds.
@@ -98,6 +99,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
   of such queues, and the sums are those of the others. If no queue is known, the sums are absent.
 - `NAME_details` lacks a rate that is unknown, and the samples whose value is unknown or lacks a queue. Samples of
   counters before `complete_since` lack a node that has started later.
+- If samples of a sum of queue lengths are unknown, for example because a node has stopped, `NAME_at_least_details` has
+  lower bounds: the sums of the queues whose samples are known.
 - A link that no reachable node runs has the state `unknown`, an empty `node`, and no counters.
 - Some fields describe RabbitMQ's runtime, and are constants for the sake of its tools: `run_queue`, `proc_total`,
   `net_ticktime`, `partitions`, `statistics_db_event_queue`, `pending_raft_commands`, and the parts of a node's `memory`.

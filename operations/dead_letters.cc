@@ -9,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "broker/dead_letters/death_headers.h"
+#include "broker/dead_letters/waiting_queue.h"
 #include "operations/message_scan.h"
 
 namespace warren::operations {
@@ -59,6 +60,13 @@ absl::StatusOr<api::DeadLetters> ListDeadLetters(const Context& context,
                                                  const api::ListDeadLettersRequest& request) {
   WARREN_ASSIGN_OR_RETURN(const broker::QueuePointer queue,
                           FindSharedQueue(context, request.vhost(), request.queue()));
+  if (broker::IsWaitingQueue(*queue)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("queue '", queue->name, "' has the dead letters of '",
+                     std::string(broker::SourceOfLettersIn(*queue).name),
+                     "' that wait for a quota or for their targets. They cannot be read; the HTTP "
+                     "API counts them as messages_dlx"));
+  }
   api::DeadLetters letters;
   std::map<std::pair<std::string, queue::DeathReason>, api::DeadLetterGroup> groups;
   const auto count = [&](const ScannedMessage& message) {

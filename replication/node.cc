@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 
 #include "base/status_macros.h"
 #include "replication/log/disk/posix_file_system.h"
@@ -355,16 +356,21 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
 
 absl::Status Node::DeleteQueue(GroupId group, const std::vector<NodeId>& members,
                                absl::Duration timeout) {
-  absl::Notification done;
-  absl::Status result;
-  Post(ShardOfGroup(group), [&](Shard& shard) {
-    shard.Ask(group, members, queue::Remove{}, timeout, [&](const Reply& reply) {
-      result = absl::Status(reply.code, reply.text);
-      done.Notify();
+  constexpr absl::Duration kPause = absl::Milliseconds(20);
+  for (;; timeout -= kPause) {
+    absl::Notification done;
+    absl::Status result;
+    Post(ShardOfGroup(group), [&](Shard& shard) {
+      shard.Ask(group, members, queue::Remove{}, timeout, [&](const Reply& reply) {
+        result = absl::Status(reply.code, reply.text);
+        done.Notify();
+      });
     });
-  });
-  done.WaitForNotification();
-  return result;
+    done.WaitForNotification();
+    if (!absl::IsCancelled(result)) return result;
+    if (timeout <= kPause) return absl::DeadlineExceededError(result.message());
+    absl::SleepFor(kPause);
+  }
 }
 
 std::vector<GroupView> Node::ListGroups() {

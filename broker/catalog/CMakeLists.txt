@@ -1,6 +1,6 @@
 warren_library(
   NAME broker_catalog
-  SOURCES catalog_call.cc catalog_directory.cc catalog_host.cc catalog_machine.cc replica_reconciler.cc catalog_replica_reconciler.cc member_replacer.cc mirror_reconciler.cc cluster_state_monitor.cc overlay_file.cc overlay_host.cc queue_reconciler.cc queue_reconciler_configure.cc queue_reconciler_delete.cc
+  SOURCES catalog_call.cc catalog_directory.cc catalog_host.cc catalog_machine.cc replica_reconciler.cc catalog_replica_reconciler.cc member_replacer.cc migrating_queues.cc mirror_reconciler.cc cluster_state_monitor.cc overlay_file.cc overlay_host.cc queue_reconciler.cc queue_reconciler_configure.cc queue_reconciler_delete.cc
     queue_reconciler_losses.cc queue_reconciler_placement.cc queue_reconciler_start.cc queue_states.cc queue_types.cc temporary_queue_remover.cc
   DEPS
     warren::broker_copies warren::broker_ports warren::broker_limits warren::broker_streams warren::topology warren::catalog warren::partitions warren::placement warren::replication warren::log_disk warren::amqp warren::base

@@ -117,6 +117,15 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
     if (drops && !own_->own().empty()) own_->Define(command, nullptr);
     if (own_->own().Concerns(command)) return own_->Define(command, std::move(done));
     if (is_alone() && !can_wait) return AnswerAlone(command, std::move(done));
+    const auto* const queue = std::get_if<cluster::DeclareQueue>(&command);
+    const bool is_gated = queue != nullptr && why_no_queue_ &&
+                          cluster::ChargedVhost(command) != nullptr &&
+                          catalog()->state().FindQueue(queue->vhost, queue->name) == nullptr;
+    if (const std::string why = is_gated ? why_no_queue_(queue->vhost) : ""; !why.empty()) {
+      cluster::Outcome outcome;
+      outcome.error = amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, why);
+      return done(std::move(outcome));
+    }
   }
   replication::MachineCall call{EncodeProposal(command, acting_user, DefaultQuotaFor(command))};
   if (can_wait) {

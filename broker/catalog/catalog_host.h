@@ -64,6 +64,10 @@ class CatalogHost final : public CatalogListener {
   // `bytes` returns max-definition-bytes for vhosts without that limit, on any thread. Without this
   // call, no quota limits definitions.
   void SetDefaultQuota(std::function<uint64_t()> bytes) { default_quota_ = std::move(bytes); }
+  // `why` returns the reason if the vhost has no memory for a further queue; otherwise "".
+  void SetQueueGate(std::function<std::string(const std::string& vhost)> why) {
+    why_no_queue_ = std::move(why);
+  }
   uint64_t default_quota() const { return default_quota_ ? default_quota_() : UINT64_MAX; }
   // Returns the default that the log entry of this command would carry; nullopt if no quota limits
   // the command. Thread safety for both: any thread.
@@ -166,6 +170,7 @@ class CatalogHost final : public CatalogListener {
   base::Logger logger_;
   OverlayDisk disk_;
   std::function<uint64_t()> default_quota_;
+  std::function<std::string(const std::string& vhost)> why_no_queue_;
   PlantedBug planted_bug_ = PlantedBug::kNone;
   // For the commands that this node repeats until they are answered, such as that of its start.
   base::GrowingTimeout own_timeout_{std::chrono::seconds(30), std::chrono::minutes(10)};

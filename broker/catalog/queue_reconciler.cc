@@ -23,6 +23,8 @@ namespace {
 
 // Timeout for commands that are written to a queue's log.
 constexpr absl::Duration kAskTimeout = absl::Seconds(30);
+// Between two requests to remove a group that still publishes dead letters.
+constexpr absl::Duration kLastLettersPause = absl::Milliseconds(200);
 
 // Interval of the search for groups without a leader. Ordinary elections take less time.
 constexpr uint64_t kLeaderlessTicks = 5;
@@ -349,6 +351,9 @@ void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
     const bool alone = tombstone.members.size() <= 1;
     if (alone && shard.Find(tombstone.group) == nullptr) return answer(absl::OkStatus());
     const auto on_reply = [answer, tombstone, &shard](const Reply& reply) {
+      if (reply.code == absl::StatusCode::kCancelled)
+        return shard.CallAt(shard.Now() + kLastLettersPause,
+                            [answer] { answer(absl::CancelledError()); });
       // The queue was deleted before any node had created its group, which will never answer.
       const bool was_never_created = reply.code == absl::StatusCode::kDeadlineExceeded &&
                                      shard.Find(tombstone.group) == nullptr &&
@@ -368,6 +373,7 @@ void QueueReconciler::OnGroupDeleted(const cluster::Tombstone& tombstone,
     ++stats_.deleted;
     return DeleteTombstone(tombstone.group);
   }
+  if (absl::IsCancelled(status)) return DeleteGroup(tombstone);
   logger_.Info("queue.delete_failed",
                {{"group", tombstone.group.value()}, {"why", status.ToString()}});
   DeleteGroup(tombstone);

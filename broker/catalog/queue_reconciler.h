@@ -209,6 +209,8 @@ class QueueReconciler final : public CatalogListener {
   void LogStranded(replication::ShardNo shard, std::vector<GroupId> groups);
   void CreateMissingReplicas(std::vector<GroupId> groups);
   void CheckOwners();
+  void DropPreviousProcess();
+  void RetryStart(const amqp::ReplyError& why);
   void DropTransientExchanges();
   void DropUnmovedQueues();
   void DropIfUnmoved(replication::GroupId group, std::vector<cluster::NodeId> without_replica);

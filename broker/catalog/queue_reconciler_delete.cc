@@ -96,14 +96,16 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
       is_conditional ? kConditionalDeleteTimeout : kDeleteTimeout,
       [this, queue, is_conditional, acting_user, history = std::move(history),
        done = std::move(done)](const replication::Reply& reply) mutable {
-        std::optional<uint64_t> messages = 0;
+        const auto* const counted = std::get_if<replication::Counted>(&reply.answer);
+        std::optional<uint64_t> messages = counted == nullptr ? 0 : counted->messages;
         switch (reply.code) {
           case absl::StatusCode::kOk:
             ++stats_.deleted;
-            if (const auto* counted = std::get_if<replication::Counted>(&reply.answer)) {
-              messages = counted->messages;
-            }
             queues_.Begin(queue->group, QueueStates::DeletingRecord{});
+            break;
+          // The group publishes its last dead letters, and then ends by the record's tombstone.
+          case absl::StatusCode::kCancelled:
+            if (queue->auto_delete) to_delete_.push_back(queue->group);  // If the catalog fails.
             break;
           // The group was deleted before; the record may still exist.
           case absl::StatusCode::kNotFound:

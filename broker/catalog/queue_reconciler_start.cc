@@ -5,6 +5,7 @@
 
 #include "absl/container/btree_set.h"
 
+#include "broker/catalog/migrating_queues.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/catalog/stranded.h"
@@ -29,24 +30,44 @@ bool IsBehind(const replication::Group& group) {
 
 }  // namespace
 
-// First deletes the exclusive queues and the queues in memory of the previous process. When the
-// catalog has executed that and this node has applied it, the node's catalog is up to date.
+// The command changes nothing, but this node's catalog is up to date when it has been executed.
 void QueueReconciler::Start() {
   starting_ = true;
+  platform_.catalog->SubmitHere(
+      cluster::ForgetGroups{.groups = {}}, [this](const cluster::Outcome& outcome) {
+        outcome.error ? RetryStart(*outcome.error) : DropPreviousProcess();
+      });
+}
+
+// The catalog has no leader, so there is no majority.
+void QueueReconciler::RetryStart(const amqp::ReplyError& why) {
+  logger_.Warning("catalog.unreachable", {{"why", why.text}});
+  RunSoon([this] { Start(); });
+}
+
+// Deletes the exclusive queues and the queues in memory of this node's previous process.
+void QueueReconciler::DropPreviousProcess() {
   const replication::NodeIdentity& self = platform_.node->identity();
+  std::vector<cluster::Batch> redeclarations;
+  for (const auto& [name, vhost] : platform_.catalog->catalog()->state().vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (!queue->is_temporary() || queue->members.front() != self.node) continue;
+      if (auto again = RedeclarationOf(vhost, *queue, self.node, self.incarnation))
+        redeclarations.push_back(*std::move(again));
+    }
+  }
   platform_.catalog->SubmitHere(
       cluster::DropOwner{
           .node = self.node, .incarnation = self.incarnation, .connection = std::nullopt},
-      [this](const cluster::Outcome& outcome) {
-        if (outcome.error) {  // The catalog has no leader, so there is no majority.
-          logger_.Warning("catalog.unreachable", {{"why", outcome.error->text}});
-          return RunSoon([this] { Start(); });
-        }
+      [this, redeclarations = std::move(redeclarations)](const cluster::Outcome& outcome) {
+        if (outcome.error) return RetryStart(*outcome.error);
         is_current_ = true;
         // The groups that this node had before its start are in the catalog, or were deleted.
         platform_.shard->SetFirstNewGroup(platform_.catalog->catalog()->state().next_group());
         DropTransientExchanges();
         DropUnmovedQueues();
+        for (const cluster::Batch& each : redeclarations)
+          Redeclare(each, platform_.catalog, platform_.shard);
         CollectGroups();
       });
 }

@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "broker/catalog/migrating_queues.h"
 #include "broker/catalog/testing/catalog_node.h"
 #include "broker/queues/session_handles.h"
 
@@ -97,6 +98,29 @@ TEST_F(QueueReconcilerTest, TransientAndExclusiveQueuesDoNotSurvive) {
   EXPECT_FALSE(node_.HasGroup(exclusive->group));
   EXPECT_TRUE(CatalogNode::Await([&] { return NothingToDelete(); }));
   EXPECT_NE(Declare(Transient()), nullptr);
+}
+
+TEST_F(QueueReconcilerTest, QueueOfAMigrationIsDeclaredAgainAfterARefusal) {
+  node_.Start();
+  cluster::PutParameter upstream;
+  upstream.parameter.vhost = "/";
+  upstream.parameter.component = "federation-upstream";
+  upstream.parameter.name = "warren-migration";
+  upstream.parameter.value_json = R"({"uri": "amqp://old"})";
+  Submit(upstream);
+  cluster::DeclareQueue queue = Transient();
+  queue.members = {cluster::NodeId(1)};
+  queue.home_incarnation = node_.node().identity().incarnation;
+  const cluster::AddBinding refused{{.vhost = "/",
+                                     .source = "deleted",
+                                     .kind = cluster::DestinationKind::kQueue,
+                                     .destination = queue.name,
+                                     .key = "",
+                                     .arguments = {}}};
+  node_.node().Do(node_.host().shard(), [&](replication::Shard& shard) {
+    Redeclare({{queue, refused}}, &node_.host(), &shard, absl::Milliseconds(1));
+  });
+  EXPECT_TRUE(CatalogNode::Await([&] { return node_.Find(queue.name) != nullptr; }));
 }
 
 TEST_F(QueueReconcilerTest, ExclusiveQueuesEndWithTheirConnection) {

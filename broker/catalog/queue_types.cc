@@ -95,4 +95,9 @@ const QueueMachineType* FindTypeOf(const replication::Group& group) {
   return nullptr;
 }
 
+uint64_t PendingLettersOf(const replication::Group& group) {
+  if (group.kind() != GroupKind::kQueue || FindTypeOf(group) == nullptr) return 0;
+  return ReplicaOf(*group.machine()).CountPendingLetters();
+}
+
 }  // namespace warren::broker

@@ -35,4 +35,7 @@ const QueueMachineType& TypeOf(const cluster::Queue& queue);
 // Returns null if the group is not a queue, or if its state is not known yet.
 const QueueMachineType* FindTypeOf(const replication::Group& group);
 
+// Returns the number of at-most-once dead letters that wait at the group's leader, if that is here.
+uint64_t PendingLettersOf(const replication::Group& group);
+
 }  // namespace warren::broker

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/migrating_queues.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::broker {
@@ -28,16 +29,19 @@ void TemporaryQueueRemover::Tick() {
   const bool was_searched = lost == searched_nodes_ && catalog_.applied() == searched_at_;
   if (lost.empty() || is_deleting_ || was_searched) return;
   cluster::Batch batch;
+  std::vector<cluster::Batch> redeclarations;
   for (const auto& [vhost, content] : catalog_.catalog()->state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
       const bool ends = base::IsPlanted<PlantedBug::kMirroredQueueEndsWithNode>(planted_bug_)
                             ? !queue->is_durable()
                             : queue->is_temporary();
-      if (ends && std::ranges::count(lost, queue->members.front()) > 0 &&
-          batch.steps.size() < kQueuesPerCommandMax) {
-        batch.steps.emplace_back(cluster::DeleteQueue{
-            .vhost = vhost, .name = name, .group = queue->group, .cause = cause_});
-      }
+      if (!ends || std::ranges::count(lost, queue->members.front()) == 0 ||
+          batch.steps.size() >= kQueuesPerCommandMax)
+        continue;
+      batch.steps.emplace_back(cluster::DeleteQueue{
+          .vhost = vhost, .name = name, .group = queue->group, .cause = cause_});
+      if (auto again = RedeclarationOf(content, *queue, shard_.self(), shard_.incarnation()))
+        redeclarations.push_back(*std::move(again));
     }
   }
   if (batch.steps.empty()) {
@@ -46,7 +50,12 @@ void TemporaryQueueRemover::Tick() {
     return;
   }
   is_deleting_ = true;
-  catalog_.SubmitHere(std::move(batch), [this](const cluster::Outcome&) { is_deleting_ = false; });
+  catalog_.SubmitHere(std::move(batch),
+                      [this, redeclarations = std::move(redeclarations)](const cluster::Outcome&) {
+                        is_deleting_ = false;
+                        for (const cluster::Batch& each : redeclarations)
+                          Redeclare(each, &catalog_, &shard_);
+                      });
 }
 
 }  // namespace warren::broker

@@ -443,12 +443,53 @@ void ClientContext::ContinueLeaving() {
       [done = std::exchange(left_, nullptr)](const DirectoryResult<Changed>&) mutable { done(); }));
 }
 
+ResultFn<QueueDeclared> ClientContext::ExpectOwnQueue(ResultFn<QueueDeclared> done) {
+  OnExclusiveQueue();
+  auto note = lifetime_.Guard([this](const cluster::Queue& queue) { NoteOwnQueue(queue); });
+  return [note, done = std::move(done)](DirectoryResult<QueueDeclared> result) mutable {
+    const auto* const declared = std::get_if<QueueDeclared>(&result);
+    if (declared != nullptr && declared->is_new) note(*declared->queue);
+    done(std::move(result));
+  };
+}
+
+void ClientContext::NoteOwnQueue(const cluster::Queue& queue) {
+  if (own_queues_.size() == own_queues_.capacity()) {
+    std::erase_if(own_queues_, [this](const OwnQueue& own) { return !FindOwnQueue(own); });
+    own_queues_.reserve(2 * own_queues_.size());  // Keeps the amortized cost constant.
+  }
+  own_queues_.push_back({.name = queue.name, .group = queue.group});
+}
+
+QueuePointer ClientContext::FindOwnQueue(const OwnQueue& own) const {
+  const VhostView* const vhost = platform_.topology()->FindVhost(vhost_);
+  const QueuePointer* const queue = vhost == nullptr ? nullptr : vhost->FindQueue(own.name);
+  return queue != nullptr && (*queue)->group == own.group ? *queue : nullptr;
+}
+
+// The deletion must not overtake the client's last rejections, or their dead letters are lost. A
+// count is answered after the earlier commands of this shard, or fails after a timeout. The client
+// may have been destroyed by then.
 void ClientContext::DropExclusiveQueues(ResultFn<Changed> done) {
   if (!std::exchange(has_exclusive_queues_, false)) return done(Changed());
-  platform_.directory->Submit(
-      cluster::DropOwner{
-          .node = platform_.node, .incarnation = platform_.incarnation, .connection = id_},
-      std::move(done));
+  struct Pending {
+    ResultFn<Changed> done;
+    size_t steps = 1;
+  };
+  const auto pending = std::make_shared<Pending>(Pending{.done = std::move(done)});
+  const cluster::DropOwner drop{
+      .node = platform_.node, .incarnation = platform_.incarnation, .connection = id_};
+  const auto finish_step = [directory = platform_.directory, drop, pending] {
+    if (--pending->steps == 0) directory->Submit(drop, std::move(pending->done));
+  };
+  for (const OwnQueue& own : std::exchange(own_queues_, {})) {
+    QueuePointer queue = FindOwnQueue(own);
+    if (queue == nullptr || !queue->dead_letter.enabled) continue;
+    ++pending->steps;
+    platform_.directory->CountMessages(
+        std::move(queue), [finish_step](const DirectoryResult<QueueDeclared>&) { finish_step(); });
+  }
+  finish_step();
 }
 
 void ClientContext::End(std::string_view reason) {

@@ -76,6 +76,8 @@ class ClientContext : public Client {
   std::string DistinctUser() const;  // See DistinctName(). Uses the topology.
   uint64_t* route_steps() { return &route_steps_; }
   cluster::ExclusiveOwner owner() const;
+  // Call before an exclusive queue is declared. Returns the callback for the declaration.
+  ResultFn<QueueDeclared> ExpectOwnQueue(ResultFn<QueueDeclared> done);
   // Returns the prefix and 22 characters in URL-safe base 64: 132 unpredictable bits.
   std::string GenerateName(std::string_view prefix) const;
   // Call when the client has sent data that may need much memory, such as a part of a message.
@@ -173,6 +175,10 @@ class ClientContext : public Client {
     std::vector<QueuePointer> queues;
     base::Callback<void()> resume;
   };
+  struct OwnQueue {
+    std::string name;
+    cluster::GroupId group;
+  };
   struct AtQuota {
     base::MonotonicTime until;  // At least.
     StoreDemand demand = {};    // The size for which the vhost had no room.
@@ -195,6 +201,8 @@ class ClientContext : public Client {
   void RetryAfter(const QuotaWait& wait, base::Callback<void()> retry);
   void CheckQuota();
   void CheckStandby(base::MonotonicTime now);
+  void NoteOwnQueue(const cluster::Queue& queue);
+  QueuePointer FindOwnQueue(const OwnQueue& own) const;  // Returns null if it was deleted.
   void DropExclusiveQueues(ResultFn<Changed> done);
 
   const ClientPlatform& platform_;
@@ -221,6 +229,7 @@ class ClientContext : public Client {
   uint32_t quota_waits_ = 0;
   Channels channels_;
   std::vector<cluster::GroupId> acknowledged_;  // Since SendAcknowledgements(). Sorted.
+  std::vector<OwnQueue> own_queues_;            // Some may have been deleted.
   std::string alarm_;
   uint64_t route_steps_ = 0;  // Since EndTurn().
   bool is_logging_in_ = false;

@@ -239,7 +239,7 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
       },
       AfterRate(1, [this, command, done = std::move(done)](Refusal refusal) mutable {
         if (refusal) return done(*std::move(refusal));
-        if (command->exclusive) client_.OnExclusiveQueue();
+        if (command->exclusive) done = client_.ExpectOwnQueue(std::move(done));
         if (client_.config().relaxes_redeclarations)
           RelaxRedeclaration(*client_.platform().topology(), command.get());
         client_.platform().directory->DeclareQueue(std::move(*command), std::move(done));

@@ -35,7 +35,8 @@ Refusal Transactions::Publish(Transaction* transaction, const ClientMessage& mes
   const size_t before = transaction->messages.size();
   if (Refusal refusal = publisher_.Publish(message, &transaction->messages)) return refusal;
   size_t bytes = 0;
-  for (const OutgoingMessage& kept : std::span(transaction->messages).subspan(before)) {
+  for (OutgoingMessage& kept : std::span(transaction->messages).subspan(before)) {
+    kept.content = base::BytesChain(kept.content.Flatten());  // A slice keeps the whole read.
     bytes += kept.content.size() + kOverheadBytes + kept.to.size() * sizeof(QueuePointer);
   }
   return Charge(transaction, bytes);
@@ -66,13 +67,16 @@ void Transactions::Commit(std::string_view name, ResultFn<Changed> done) {
   Transaction transaction = Take(name);
   commit_ = std::make_unique<PendingCommit>(
       PendingCommit{.settlements = std::move(transaction.settlements), .done = std::move(done)});
+  // The commit may wait for long.
+  QuotaCharge memory = ChargeMemory(publisher_.quota(), transaction.bytes);
   if (Refusal refusal = publisher_.CheckRoom(transaction.messages))
     return std::exchange(commit_->done, nullptr)(*std::move(refusal));
-  publisher_.Commit(std::move(transaction.messages), [this](bool is_stored) {
-    if (is_stored) return SendSettlements();
-    // Stop() returns the settled messages.
-    std::exchange(commit_->done, nullptr)(PartialCommit("a queue refused a message"));
-  });
+  publisher_.Commit(
+      std::move(transaction.messages), [this, memory = std::move(memory)](bool is_stored) {
+        if (is_stored) return SendSettlements();
+        // Stop() returns the settled messages.
+        std::exchange(commit_->done, nullptr)(PartialCommit("a queue refused a message"));
+      });
 }
 
 void Transactions::SendSettlements() {

@@ -7,6 +7,7 @@
 
 #include "amqp/properties.h"
 #include "broker/dead_letters/waiting_queue.h"
+#include "broker/limits/message_memory.h"
 
 namespace warren::broker {
 namespace {
@@ -66,19 +67,115 @@ bool MustAwaitRestore(const Topology& topology, const cluster::Queue& source,
   });
 }
 
+bool IsAtMostOnce(const cluster::Queue* queue) {
+  return queue != nullptr && queue->config.dead_letter != queue::DeadLetterStrategy::kAtLeastOnce;
+}
+
+std::vector<QueuePointer> TargetsOf(const RoutingResult& routed) {
+  std::vector<QueuePointer> targets;
+  for (const RoutedMessage& copy : routed.copies) {
+    for (const QueuePointer* const each : copy.queues) targets.push_back(*each);
+  }
+  return targets;
+}
+
+queue::NewMessage NewMessageOf(const Message& stored, const amqp::PropertiesView& properties) {
+  queue::NewMessage message;
+  message.size = static_cast<uint32_t>(stored.body().size());
+  message.persistent = properties.delivery_mode() == amqp::kPersistent;
+  message.priority = properties.priority();
+  return message;
+}
+
+void LogTooExpensive(const base::Logger& logger, const cluster::Queue& queue) {
+  logger.Warning("dead_letter.too_expensive_to_route", {{"queue", queue.name},
+                                                        {"vhost", queue.vhost},
+                                                        {"exchange", queue.dead_letter.exchange},
+                                                        {"steps_max", kRouteStepsMax}});
+}
+
+// Skips cycles. The copy of a standby gets the dead letter from the active site.
+void SkipTargets(const queue::Deaths& deaths, queue::DeathReason reason, const Topology& topology,
+                 RoutingResult* routed) {
+  const auto is_skipped = [&](const QueuePointer* target) {
+    return deaths.IsCycle((*target)->name, reason) ||
+           ((*target)->copy_of && topology.site().role == cluster::SiteRole::kStandby);
+  };
+  for (RoutedMessage& copy : routed->copies) {
+    copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_skipped),
+                      copy.queues.end());
+  }
+}
+
+struct Growth {
+  StoreDemand demand;
+  bool only_moves = false;
+};
+
+Growth GrowthOf(const cluster::Queue& source, size_t bytes, const RoutingResult& routed) {
+  StoreDemand demand;
+  for (const RoutedMessage& copy : routed.copies) {
+    for (const QueuePointer* const each : copy.queues)
+      demand += DemandIn(**each, copy.content.size());
+  }
+  const bool enters_memory = demand.in_memory > 0 && source.is_on_disk();
+  const StoreDemand freed = DemandIn(source, bytes);
+  demand.bytes -= std::min(demand.bytes, freed.bytes);
+  demand.in_memory -= std::min(demand.in_memory, freed.in_memory);
+  demand.in_memory += (routed.queue_count() - 1) * kMemoryPerMessage;
+  return {.demand = demand, .only_moves = routed.queue_count() == 1 && !enters_memory};
+}
+
+// `quota` may be null.
+bool FitsForIdleConsumer(const std::shared_ptr<VhostQuota>& quota, const cluster::Queue& source,
+                         size_t bytes, const RoutingResult& routed) {
+  return quota != nullptr && IsWaitingQueue(source) &&
+         FitsReserve(*quota, GrowthOf(source, bytes, routed).demand, LetterReserve::kIdleConsumer);
+}
+
 }  // namespace
 
 void DeadLetterPublisher::Begin(Platform platform) {
   platform_ = std::move(platform);
+  targets_ = TargetPoll(
+      {.directory = platform_.directory, .now = platform_.now, .retry = [this](GroupId source) {
+         to_retry_.insert(source);
+         WakeUp();
+       }});
   begun_ = true;
 }
 
 bool DeadLetterPublisher::HasRoom() const {
-  if (!begun_ || held_bytes_ >= kWaitingBytesMax) return false;
-  size_t bytes = letter_bytes_ + waiting_bytes_;
+  if (!begun_ || ExceedsShare(held_bytes_)) return false;
+  if (*reserved_bytes_ + (IsOldestSentStuck() ? 0 : sent_bytes_) >= kMovingBytesMax) return false;
+  size_t bytes = letter_bytes_ + letters_.size() * sizeof(Letter) + waiting_bytes_;
   if (bytes < kRoomBytes) return true;
   for (const auto& [group, line] : waiting_) bytes -= IsStuck(line) ? line.bytes : 0;
   return bytes < kRoomBytes;
+}
+
+std::shared_ptr<void> DeadLetterPublisher::Reserve(uint64_t bytes) {
+  *reserved_bytes_ += bytes;
+  return {reserved_bytes_.get(),
+          [reserved = reserved_bytes_, bytes](void*) { *reserved -= bytes; }};
+}
+
+bool DeadLetterPublisher::IsOldestSentStuck() const {
+  return !sent_.empty() && platform_.now() - sent_.begin()->second.at >= kStuckAfter;
+}
+
+void DeadLetterPublisher::ForgetSent(PublishTicket first, PublishTicket last) {
+  for (auto each = sent_.lower_bound(first); each != sent_.end() && each->first <= last;) {
+    sent_bytes_ -= each->second.bytes;
+    each = sent_.erase(each);
+  }
+}
+
+bool DeadLetterPublisher::ExceedsShare(size_t bytes) const {
+  if (bytes <= kRoomBytes) return false;
+  if (platform_.delayed_bytes_of_shard)
+    bytes += platform_.delayed_bytes_of_shard() - delayed_bytes();
+  return bytes > kWaitingBytesMax;
 }
 
 bool DeadLetterPublisher::IsStuck(const Waiting& line) const {
@@ -87,8 +184,10 @@ bool DeadLetterPublisher::IsStuck(const Waiting& line) const {
 
 void DeadLetterPublisher::Take(GroupId group,
                                std::span<const replication::DeadLetterWithContent> letters) {
+  const QueuePointer source = platform_.find_queue(group);
   for (const auto& each : letters) {
-    letters_.push_back({.group = group, .dead = each});
+    letters_.push_back(
+        {.group = group, .source = source, .dead = each, .answer_count = targets_.answer_count()});
     letter_bytes_ += each.content.size();
   }
   WakeUp();
@@ -96,26 +195,30 @@ void DeadLetterPublisher::Take(GroupId group,
 
 void DeadLetterPublisher::OnRestoreProgress() {
   if (held_.empty()) return;
-  has_restore_moved_ = true;
+  for (const auto& [source, line] : held_) to_retry_.insert(source);
   WakeUp();
 }
 
-// Tries only the first letter of each queue. The others precede all that have arrived since.
-void DeadLetterPublisher::ReleaseHeld() {
-  for (auto each = held_.begin(); each != held_.end();) {
-    std::vector<Letter>& line = each->second;
-    if (!Publish(line.front())) {
-      ++each;
-      continue;
-    }
-    size_t bytes = 0;
-    for (const Letter& letter : line) bytes += letter.dead.content.size();
-    held_bytes_ -= bytes;
-    letter_bytes_ += bytes - line.front().dead.content.size();
-    letters_.insert(letters_.begin(), std::make_move_iterator(line.begin() + 1),
-                    std::make_move_iterator(line.end()));
-    each = held_.erase(each);
-  }
+void DeadLetterPublisher::OnVhostDeleted(const std::string& vhost) {
+  const auto forget = [&vhost](Letter& letter) {
+    if (letter.source != nullptr && letter.source->vhost == vhost) letter.source = nullptr;
+  };
+  std::ranges::for_each(letters_, forget);
+  for (auto& [source, line] : held_) std::ranges::for_each(line, forget);
+}
+
+// Tries only the first letter. The others precede all that have arrived since.
+void DeadLetterPublisher::RetryHeld(GroupId source) {
+  const auto held = held_.find(source);
+  if (held == held_.end() || !Publish(held->second.front())) return;
+  std::vector<Letter>& line = held->second;
+  size_t bytes = 0;
+  for (const Letter& letter : line) bytes += letter.dead.content.size();
+  held_bytes_ -= bytes;
+  letter_bytes_ += bytes - line.front().dead.content.size();
+  letters_.insert(letters_.begin(), std::make_move_iterator(line.begin() + 1),
+                  std::make_move_iterator(line.end()));
+  held_.erase(held);
 }
 
 void DeadLetterPublisher::WakeUp() {
@@ -130,9 +233,21 @@ void DeadLetterPublisher::WakeUp() {
 // wait for the next turn. If routing takes long, the remaining letters wait, too, because the shard
 // must serve its connections.
 void DeadLetterPublisher::Run() {
-  if (std::exchange(has_restore_moved_, false)) ReleaseHeld();
   route_steps_ = 0;
-  for (size_t left = letters_.size(); left > 0 && route_steps_ <= kRouteStepsPerTurn; --left) {
+  while (!to_retry_.empty() && route_steps_ <= kRouteStepsPerTurn)
+    RetryHeld(to_retry_.extract(to_retry_.begin()).value());
+  // A tenant must not prevent a switchover by letters that are slow to route. If only a few fit
+  // into a turn, the others wait as for a quota, and the new site routes them.
+  constexpr size_t kSlowLettersPerTurn = 100;
+  const bool hands_over = platform_.topology()->site().role == cluster::SiteRole::kHandingOver;
+  size_t routed = 0;
+  for (size_t left = letters_.size(); left > 0; --left) {
+    if (route_steps_ <= kRouteStepsPerTurn) {
+      ++routed;
+    } else if (const QueuePointer& source = letters_.front().source;
+               !hands_over || routed > kSlowLettersPerTurn || !source || !QuotaOf(*source)) {
+      break;
+    }
     Letter letter = std::move(letters_.front());
     letters_.pop_front();
     letter_bytes_ -= letter.dead.content.size();
@@ -140,7 +255,11 @@ void DeadLetterPublisher::Run() {
     held_bytes_ += letter.dead.content.size();
     held_[letter.group].push_back(std::move(letter));
   }
-  if (!letters_.empty()) WakeUp();
+  if (letters_.empty() && to_retry_.empty()) {
+    targets_.Trim();
+  } else {
+    WakeUp();
+  }
   SendAnswers();
 }
 
@@ -151,41 +270,44 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
   // The new site publishes it. Otherwise that site could get it in both queues. And the source
   // could not become the copy, because it would lack a message that its successor has.
   const cluster::Site& site = platform_.topology()->site();
-  if (is_kept && (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()))
-    return false;
-  if (is_kept && site.role == cluster::SiteRole::kStandby) {
+  QueuePointer queue = platform_.find_queue(letter.group);
+  if (queue == nullptr) queue = letter.source;
+  const bool hands_over = site.role == cluster::SiteRole::kHandingOver;
+  // A held letter would stop the at-most-once letters behind it, for which a switchover waits.
+  const bool is_in_the_way = hands_over && IsAtMostOnce(queue.get()) && !IsWaitingQueue(*queue);
+  if (is_kept && !is_in_the_way && (hands_over || site.HasHandedOver())) return false;
+  if (is_kept && (is_in_the_way || site.role == cluster::SiteRole::kStandby)) {
     Answer(letter.group, letter.dead.letter.key, false);
     return true;
   }
-  const auto queue = platform_.find_queue(letter.group);
-  // A queue with at-most-once keeps only the letters that wait for a quota.
-  const bool confirm = is_kept && (queue == nullptr || queue->config.dead_letter ==
-                                                           queue::DeadLetterStrategy::kAtLeastOnce);
-  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue, confirm);
-  if (routed == Routed::kAwaitsRestore) return false;
+  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
+  if (routed == Routed::kHeld) return false;
   if (routed == Routed::kAwaitsQuota) {
     PutAside(letter, queue);
     return true;
   }
-  if (is_kept && !confirm) Answer(letter.group, letter.dead.letter.key, true);
+  // A queue with at-most-once keeps only the letters that wait for a quota. They too stay until
+  // their targets have answered, but not if there is no target.
+  const bool stays = is_kept && (routed == Routed::kSent || !IsAtMostOnce(queue.get()));
   // With confirms, a letter may be published several times, so it is counted when confirmed.
-  if (!confirm) Count(letter.dead.letter.reason, platform_.counters);
+  if (!stays) Count(letter.dead.letter.reason, platform_.counters);
   if (routed == Routed::kSent) return true;
   ++platform_.counters->dead_letters_unroutable;
-  if (confirm) Answer(letter.group, letter.dead.letter.key, false);
+  if (is_kept) Answer(letter.group, letter.dead.letter.key, !stays);
   return true;
 }
 
 DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
-                                                       const cluster::Queue& queue, bool confirm) {
+                                                       const cluster::Queue& queue) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(queue.vhost);
   if (vhost == nullptr || !queue.dead_letter.enabled) return Routed::kNowhere;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
   if (exchange == nullptr)
-    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kAwaitsRestore : Routed::kNowhere;
+    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kHeld : Routed::kNowhere;
   const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return Routed::kNowhere;
+  if (route_steps_ > kRouteStepsPerTurn) return Routed::kAwaitsQuota;  // See Run().
 
   const Dead dead = AddDeath(letter, queue, *stored);
   const std::string encoded = dead.properties.Encode();
@@ -193,10 +315,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if (!properties.ok()) return Routed::kNowhere;
   const std::vector<std::string_view> keys(dead.keys.begin(), dead.keys.end());
   const std::string blind_keys = JoinKeys(dead.blind_keys);
-  queue::NewMessage message;
-  message.size = static_cast<uint32_t>(stored->body().size());
-  message.persistent = properties->delivery_mode() == amqp::kPersistent;
-  message.priority = properties->priority();
+  const queue::NewMessage message = NewMessageOf(*stored, *properties);
   RoutingResult routed = platform_.router->Route(*topology, *vhost, *exchange,
                                                  {.head = {.exchange = exchange->record().name,
                                                            .routing_key = dead.routing_key,
@@ -209,38 +328,47 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                                                   .message = message});
   route_steps_ += routed.steps;
   if (routed.IsTooExpensive()) {
-    platform_.logger.Warning("dead_letter.too_expensive_to_route",
-                             {{"queue", queue.name},
-                              {"vhost", queue.vhost},
-                              {"exchange", queue.dead_letter.exchange},
-                              {"steps_max", kRouteStepsMax}});
+    LogTooExpensive(platform_.logger, queue);
     return Routed::kNowhere;
   }
-  for (RoutedMessage& copy : routed.copies) {
-    // The copy of a standby gets the dead letter from the active site. A cycle through a waiting
-    // queue would not be detected, because x-death names its source.
-    const auto is_skipped = [&](const QueuePointer* target) {
-      return dead.deaths.IsCycle((*target)->name, letter.dead.letter.reason) ||
-             IsWaitingQueue(**target) ||
-             ((*target)->copy_of && topology->site().role == cluster::SiteRole::kStandby);
-    };
-    copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_skipped),
-                      copy.queues.end());
-  }
+  SkipTargets(dead.deaths, letter.dead.letter.reason, *topology, &routed);
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
-    return Routed::kAwaitsRestore;
-  if (routed.queue_count() == 0) return Routed::kNowhere;
-  if (!FitsQuota(letter, queue, routed)) return Routed::kAwaitsQuota;
-  SendAll(letter, routed, confirm);
+    return Routed::kHeld;
+  return routed.queue_count() == 0 ? Routed::kNowhere : SendWithinQuota(letter, queue, routed);
+}
+
+DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinQuota(const Letter& letter,
+                                                                 const cluster::Queue& source,
+                                                                 const RoutingResult& routed) {
+  const bool is_kept = letter.dead.letter.confirm;
+  const bool fits = FitsQuota(letter, source, routed);
+  const bool has_waited = is_kept && IsAtMostOnce(&source) && platform_.quotas != nullptr;
+  if (fits && !has_waited) {
+    SendAll(letter, routed);
+    return Routed::kSent;
+  }
+  const size_t bytes = letter.dead.content.size();
+  if (!fits && !(is_kept && FitsForIdleConsumer(QuotaOf(source), source, bytes, routed)))
+    return Routed::kAwaitsQuota;
+  // While one target is unavailable, the others would get a copy with each attempt.
+  const auto targets = targets_.Poll(letter.group, TargetsOf(routed), letter.answer_count);
+  // Targets that do not answer must not stop the dead letters of other queues; see HasRoom().
+  if (!targets && (held_bytes_ < kWaitingBytesMax / 2 || held_.contains(letter.group)))
+    return Routed::kHeld;
+  if (targets && targets->are_available && (fits || targets->has_idle_consumer)) {
+    SendAll(letter, routed);
+  } else {
+    Answer(letter.group, letter.dead.letter.key, false);
+  }
   return Routed::kSent;
 }
 
-// No quota stops a standby or a switchover.
+// No quota stops a standby.
 std::shared_ptr<VhostQuota> DeadLetterPublisher::QuotaOf(const cluster::Queue& queue) const {
   auto quota = platform_.quotas == nullptr ? nullptr : platform_.quotas->Find(queue.vhost);
-  const bool applies = quota != nullptr && quota->limits_publishers() &&
-                       platform_.topology()->site().ServesClients();
-  return applies ? quota : nullptr;
+  if (quota == nullptr || !quota->limits_publishers()) return nullptr;
+  const cluster::Site& site = platform_.topology()->site();
+  return site.ServesClients() || site.role == cluster::SiteRole::kHandingOver ? quota : nullptr;
 }
 
 // Otherwise a client could multiply its messages without end.
@@ -248,21 +376,12 @@ bool DeadLetterPublisher::FitsQuota(const Letter& letter, const cluster::Queue& 
                                     const RoutingResult& routed) const {
   const std::shared_ptr<VhostQuota> quota = QuotaOf(source);
   if (quota == nullptr) return true;
-  StoreDemand demand;
-  const cluster::Queue* target = nullptr;  // One in memory, if there is any.
-  for (const RoutedMessage& copy : routed.copies) {
-    for (const QueuePointer* const each : copy.queues) {
-      demand += DemandIn(**each, copy.content.size());
-      if (target == nullptr || !(*each)->is_on_disk()) target = each->get();
-    }
-  }
-  const StoreDemand freed = DemandIn(source, letter.dead.content.size());
-  demand.bytes -= std::min(demand.bytes, freed.bytes);
-  demand.in_memory -= std::min(demand.in_memory, freed.in_memory);
+  const auto [demand, only_moves] = GrowthOf(source, letter.dead.content.size(), routed);
   // A chain of queues could make a small message a thousand times as large, by its x-death.
-  const bool only_moves =
-      routed.queue_count() == 1 && (target->is_on_disk() || !source.is_on_disk());
-  if (only_moves) return !quota->IsFarBeyondRoom(demand);
+  if (only_moves) {
+    return !quota->IsFarBeyondRoom(demand) ||
+           (IsWaitingQueue(source) && FitsReserve(*quota, demand, LetterReserve::kMove));
+  }
   QuotaCharge ignored;  // Send() charges each copy.
   return !quota->Reserve(demand, Overdraft::kDeadLetters, &ignored);
 }
@@ -292,7 +411,8 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
   if (waiting != nullptr && !parked_.contains(letter.group))
     return SendAside(source, waiting, std::move(copy));
   held_bytes_ += copy.content.size();
-  copy.charge = ChargeUnmeasured(QuotaOf(*source), {.bytes = copy.content.size()});
+  copy.charge =
+      ChargeSent(QuotaOf(*source), {.bytes = copy.content.size(), .in_memory = kMemoryPerMessage});
   std::vector<Copy>& parked = parked_[letter.group];
   parked.push_back(std::move(copy));
   if (parked.size() > 1) return;
@@ -343,7 +463,8 @@ Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& q
 
 // ---- Copies -------------------------------------------------------------------------------------
 
-void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed, bool confirm) {
+void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed) {
+  const bool confirm = letter.dead.letter.confirm;
   if (confirm) {
     unconfirmed_[++last_letter_] = {.group = letter.group,
                                     .key = letter.dead.letter.key,
@@ -364,25 +485,35 @@ void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
   std::shared_ptr<QueueHandle> handle = platform_.handles->Open(target);
   const auto waiting = waiting_.find(target->group);
   const size_t bytes = copy.content.size();
-  if (std::shared_ptr<VhostQuota> quota = QuotaOf(*target))
-    copy.charge = ChargeUnmeasured(std::move(quota), DemandIn(*target, bytes));
+  if (std::shared_ptr<VhostQuota> quota = QuotaOf(*target)) {
+    StoreDemand demand = DemandIn(*target, bytes);
+    demand.in_memory += kMemoryPerMessage;
+    copy.charge = ChargeSent(std::move(quota), demand);
+  }
   if (waiting == waiting_.end()) {
     if (TrySend(*handle, copy)) return;
-  } else if (waiting_bytes_ + bytes > kWaitingBytesMax && IsStuck(waiting->second)) {
+  } else if (IsStuck(waiting->second) && ExceedsShare(waiting_bytes_ + bytes)) {
     if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
     return;
   }
   waiting_bytes_ += bytes;
   Waiting& line = waiting_[target->group];
   if (line.copies.empty()) line.moved_at = platform_.now();
+  // A stuck copy counts as stored. Otherwise it would block the publishers of healthy queues.
+  if (IsStuck(line) && copy.charge.gauge() == VhostQuota::Gauge::kUnmeasured)
+    copy.charge = QuotaCharge(QuotaOf(*target), VhostQuota::Gauge::kStored, bytes);
   line.handle = std::move(handle);
   line.bytes += bytes;
   line.copies.push_back(std::move(copy));
 }
 
 bool DeadLetterPublisher::TrySend(QueueHandle& handle, Copy& copy) {
+  const size_t bytes = copy.content.size();
   if (!handle.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
     return false;
+  while (IsOldestSentStuck()) ForgetSent(sent_.begin()->first, sent_.begin()->first);
+  sent_[copy.ticket] = {.bytes = bytes, .at = platform_.now()};
+  sent_bytes_ += bytes;
   if (copy.charge.quota() != nullptr)
     platform_.keep_until_measured(handle.queue()->group, std::move(copy.charge));
   return true;
@@ -441,12 +572,23 @@ bool DeadLetterPublisher::Resolve(PublishTicket ticket, bool confirmed) {
 
 void DeadLetterPublisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                                     PublishOutcome::Kind kind, queue::Refusal) {
+  ForgetSent(first, last);
   // Those with an unknown outcome may still arrive.
   const bool is_refused = kind == PublishOutcome::Kind::kRefused;
   if (letter_of_.empty() && !is_refused) return;
+  // With at-most-once, a refusal is final, also for a letter that has waited.
+  const auto is_final = [&](PublishTicket ticket) {
+    const auto number = letter_of_.find(ticket.value());
+    if (!is_refused || number == letter_of_.end()) return false;
+    const auto letter = unconfirmed_.find(number->second);
+    return letter != unconfirmed_.end() && letter->second.is_counted &&
+           IsAtMostOnce(platform_.find_queue(letter->second.group).get());
+  };
   uint64_t dropped = 0;
   for (PublishTicket ticket = first; ticket <= last; ticket = ticket + 1) {
-    if (!Resolve(ticket, kind == PublishOutcome::Kind::kConfirmed)) ++dropped;
+    const bool is_dropped = is_final(ticket);
+    if (!Resolve(ticket, is_dropped || kind == PublishOutcome::Kind::kConfirmed) || is_dropped)
+      ++dropped;
   }
   if (is_refused && dropped > 0) Drop(*handle.queue(), dropped);
 }

@@ -1,10 +1,12 @@
-// DeadLetterPublisher: publishes the dead letters of the queues on a shard.
+// DeadLetterPublisher: publishes the dead letters of one vhost on a shard.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,6 +19,7 @@
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "broker/dead_letters/death_headers.h"
+#include "broker/dead_letters/release.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
 #include "broker/ports/directory.h"
@@ -42,11 +45,11 @@ namespace warren::broker {
 // stay in the logs of their source queues, so that a burst loses nothing. At-most-once dead letters
 // that wait in such a log are dropped if the queue's leader changes. A target is stuck if it has
 // accepted nothing for kStuckAfter; its dead letters then do not count towards kRoomBytes. Once
-// kWaitingBytesMax bytes wait in total, new dead letters for stuck targets are dropped
-// (at-most-once) or retried by their source queues (at-least-once).
+// kWaitingBytesMax bytes wait on the shard, and kRoomBytes of them here, new dead letters for stuck
+// targets are dropped (at-most-once) or retried by their source queues (at-least-once).
 //
-// A dead letter whose route an unfinished restore has not completed is held here. The later ones of
-// its source queue stay in the log meanwhile.
+// A dead letter is held here while an unfinished restore has not completed its route, or while its
+// targets are being polled. The later ones of its source queue stay in the log meanwhile.
 //
 // A dead letter needs room in its vhost for further copies, and for a move from disk to memory. Its
 // headers grow too. Without room, it moves to the waiting queue of its source, which retries later,
@@ -60,6 +63,8 @@ class DeadLetterPublisher final : public QueuePublisher {
  public:
   static constexpr size_t kRoomBytes = size_t{4} << 20;
   static constexpr size_t kWaitingBytesMax = size_t{64} << 20;
+  // For the contents that are being read, and the copies that their queues have not stored yet.
+  static constexpr size_t kMovingBytesMax = size_t{32} << 20;
   static constexpr absl::Duration kStuckAfter = absl::Seconds(5);
 
   struct Platform {
@@ -81,17 +86,23 @@ class DeadLetterPublisher final : public QueuePublisher {
     Directory* directory = nullptr;
     // Releases the charge when the queue's size includes the messages that were sent to it.
     std::function<void(replication::GroupId, QuotaCharge)> keep_until_measured = nullptr;
+    // The sum of delayed_bytes() of all publishers of the shard. Null if this is the only one.
+    std::function<size_t()> delayed_bytes_of_shard = nullptr;
   };
   DeadLetterPublisher() = default;
-  // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader
-  // while the broker is still starting.
+  // Starts publishing. HasRoom() returns false until this call.
   void Begin(Platform platform);
 
   // Returns whether queues may pass further dead letters.
   bool HasRoom() const;
   bool HasRoom(replication::GroupId group) const { return HasRoom() && !held_.contains(group); }
+  std::shared_ptr<void> Reserve(uint64_t bytes);  // See DeadLetterSink::Reserve().
+  // Returns whether letters have not been sent yet, apart from those that are held.
+  bool IsBusy() const { return !letters_.empty() || !parked_.empty() || !waiting_.empty(); }
+  size_t delayed_bytes() const { return held_bytes_ + waiting_bytes_; }
   // Call after each change of a topology that had an unfinished restore.
   void OnRestoreProgress();
+  void OnVhostDeleted(const std::string& vhost);  // Its letters are then unroutable.
   // Receives the dead letters of a queue, which are published in a later turn of the shard.
   void Take(replication::GroupId group,
             std::span<const replication::DeadLetterWithContent> letters);
@@ -105,7 +116,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   using GroupId = replication::GroupId;
   struct Letter {
     GroupId group;
+    QueuePointer source;  // As at the letter's arrival, in case the queue is deleted. May be null.
     replication::DeadLetterWithContent dead;
+    uint64_t answer_count = 0;  // Of `targets_`, when the letter arrived.
   };
   struct Unconfirmed {  // An at-least-once letter whose copies are pending.
     GroupId group;
@@ -128,14 +141,20 @@ class DeadLetterPublisher final : public QueuePublisher {
     // When the queue last accepted a copy, or the first one began to wait.
     base::MonotonicTime moved_at;
   };
+  struct Sent {  // A copy without an outcome.
+    size_t bytes = 0;
+    base::MonotonicTime at;
+  };
 
   void WakeUp();
   void Run();
-  void ReleaseHeld();
-  // Returns false, without any effect, if the letter must wait for a restore.
+  void RetryHeld(GroupId source);
+  // Returns false if the letter must be held.
   bool Publish(const Letter& letter);
-  enum class Routed : uint8_t { kSent, kNowhere, kAwaitsRestore, kAwaitsQuota };
-  Routed Route(const Letter& letter, const cluster::Queue& queue, bool confirm);
+  enum class Routed : uint8_t { kSent, kNowhere, kHeld, kAwaitsQuota };
+  Routed Route(const Letter& letter, const cluster::Queue& queue);
+  Routed SendWithinQuota(const Letter& letter, const cluster::Queue& source,
+                         const RoutingResult& routed);
   std::shared_ptr<VhostQuota> QuotaOf(const cluster::Queue& queue) const;  // Null: unlimited.
   bool FitsQuota(const Letter& letter, const cluster::Queue& source,
                  const RoutingResult& routed) const;
@@ -144,9 +163,12 @@ class DeadLetterPublisher final : public QueuePublisher {
   void SendAside(const QueuePointer& source, const QueuePointer* waiting, Copy copy);
   void OnWaitingQueue(const QueuePointer& source, const DirectoryResult<QueueDeclared>& result);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
-  void SendAll(const Letter& letter, const RoutingResult& routed, bool confirm);
+  void SendAll(const Letter& letter, const RoutingResult& routed);
   void Send(const QueuePointer& target, Copy copy);
   bool TrySend(QueueHandle& handle, Copy& copy);  // Returns false if the queue has no room.
+  bool ExceedsShare(size_t bytes) const;          // For the bytes that are held or wait.
+  bool IsOldestSentStuck() const;
+  void ForgetSent(PublishTicket first, PublishTicket last);
   bool IsStuck(const Waiting& line) const;
   // Counts and logs at-most-once dead letters that the queue has not accepted.
   void Drop(const cluster::Queue& target, uint64_t letters);
@@ -164,8 +186,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   absl::btree_map<GroupId, std::vector<Letter>> held_;  // By source queue. None is empty.
   // By source queue, while its waiting queue is being declared.
   absl::flat_hash_map<GroupId, std::vector<Copy>> parked_;
-  size_t held_bytes_ = 0;  // Of both.
-  bool has_restore_moved_ = false;
+  size_t held_bytes_ = 0;       // Of both.
+  std::set<GroupId> to_retry_;  // Sources whose held letters may be able to leave.
+  TargetPoll targets_;
 
   uint64_t last_ticket_ = 0;
   uint64_t last_letter_ = 0;
@@ -173,6 +196,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   absl::flat_hash_map<uint64_t, Unconfirmed> unconfirmed_;
   absl::flat_hash_map<GroupId, Waiting> waiting_;  // By target queue.
   size_t waiting_bytes_ = 0;
+  std::map<PublishTicket, Sent> sent_;  // Each is forgotten after kStuckAfter.
+  size_t sent_bytes_ = 0;
+  const std::shared_ptr<uint64_t> reserved_bytes_ = std::make_shared<uint64_t>(0);
   absl::btree_map<GroupId, queue::ConfirmDeadLetters> answers_;
 };
 

@@ -199,6 +199,17 @@ TEST_F(DeadLetterPublisherTest, UnavailableTargetBlocksOthersOnlyBriefly) {
   EXPECT_EQ(broker_.counters.dead_letters_unroutable, 1u);
 }
 
+TEST_F(DeadLetterPublisherTest, ContentsThatAreBeingReadTakeRoom) {
+  DeadLetterPublisher publisher;
+  publisher.Begin({});
+  std::shared_ptr<void> first = publisher.Reserve(DeadLetterPublisher::kMovingBytesMax - 1);
+  EXPECT_TRUE(publisher.HasRoom());
+  const std::shared_ptr<void> second = publisher.Reserve(1);
+  EXPECT_FALSE(publisher.HasRoom());
+  first = nullptr;
+  EXPECT_TRUE(publisher.HasRoom());
+}
+
 TEST_F(DeadLetterPublisherTest, RefusedDeadLettersAreCounted) {
   Apply(Declare("full", {{"x-max-length", 1}, {"x-overflow", "reject-publish"}}));
   cluster::Binding binding;

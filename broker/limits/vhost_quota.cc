@@ -14,6 +14,16 @@ constexpr absl::Duration kRateWindow = absl::Seconds(5);
 // The buffers for two messages of the usual maximum size are never far beyond a quota.
 constexpr uint64_t kToleratedBytes = uint64_t{32} << 20;
 
+// A backlog can be older than its quota. It must not lock out the consumers that would remove it.
+uint64_t ShareOfMessages(uint64_t bytes, std::optional<uint64_t> limit) {
+  return limit ? std::min(bytes, *limit - *limit / 4) : bytes;
+}
+
+// Each copy of a message is in memory until its queue has stored it.
+bool FitsInTransit(uint64_t bytes, std::optional<uint64_t> memory_limit) {
+  return !memory_limit || bytes <= std::max(*memory_limit / 2, kToleratedBytes);
+}
+
 }  // namespace
 
 VhostQuota::VhostQuota(std::string vhost, const QuotaContext* context)
@@ -141,6 +151,7 @@ std::optional<Quota> VhostQuota::FindFull(StoreDemand demand, Overdraft overdraf
   for (const Space& space : SpacesFor(demand)) {
     if (space.wanted > space.Room(overdraft)) return space.quota;
   }
+  if (!FitsInTransit(demand.bytes, LimitOf(Quota::kMemoryBytes))) return Quota::kMemoryBytes;
   return std::nullopt;
 }
 
@@ -151,7 +162,8 @@ QuotaWait VhostQuota::Reserve(StoreDemand demand, Overdraft overdraft, QuotaChar
   // Dead letters that wait can be overtaken, and many expire at a start.
   const bool awaits_reports = context_.is_starting && overdraft < Overdraft::kDeadLetters;
   QuotaWait wait;
-  bool is_limited = false;
+  const std::optional<uint64_t> memory = LimitOf(Quota::kMemoryBytes);
+  bool is_limited = memory && demand.bytes > 0;
   for (const Space& space : SpacesFor(demand)) {
     if (space.wanted == 0) continue;
     is_limited = true;
@@ -161,6 +173,14 @@ QuotaWait VhostQuota::Reserve(StoreDemand demand, Overdraft overdraft, QuotaChar
     const uint64_t share = std::max(room, space.limit / 16) / context_.nodes;
     if (awaits_reports || space.unmeasured > std::min(share, room - space.wanted))
       wait = {.cause = space.quota, .time = kReserveRetry, .demand = demand};
+  }
+  uint64_t in_transit = Of(Gauge::kUnmeasured) + Of(Gauge::kUnmeasuredInMemory);
+  // Dead letters get more room, so that publishers cannot take all of it.
+  if (overdraft >= Overdraft::kDeadLetters) in_transit -= in_transit / 8;
+  if (demand.bytes > 0 && !FitsInTransit(in_transit + demand.bytes, memory)) {
+    return {.cause = Quota::kMemoryBytes,
+            .time = FitsInTransit(demand.bytes, memory) ? kReserveRetry : absl::InfiniteDuration(),
+            .demand = demand};
   }
   if (is_limited && !wait) *reserved = ChargeUnmeasured(shared_from_this(), demand);
   return wait;
@@ -183,8 +203,9 @@ bool VhostQuota::HasDefaultMemory() const {
 VhostQuota::Memory VhostQuota::GetMemory() const {
   if (!HasDefaultMemory()) {
     const QuotaReport sum = Sum();
-    return {.used = sum.memory_bytes + sum.stored_in_memory,
-            .limit = LimitOf(Quota::kMemoryBytes),
+    const std::optional<uint64_t> limit = LimitOf(Quota::kMemoryBytes);
+    return {.used = sum.memory_bytes + ShareOfMessages(sum.stored_in_memory, limit),
+            .limit = limit,
             .messages = sum.stored_in_memory};
   }
   const uint64_t share = context_.default_memory_bytes;
@@ -212,7 +233,8 @@ bool VhostQuota::AdmitsMemory(uint64_t bytes) {
 bool VhostQuota::HasSpareMemory() const {
   const absl::MutexLock lock(&mutex_);
   const Memory memory = GetMemory();
-  return !memory.limit || memory.used < (*memory.limit + memory.messages) / 2;
+  const uint64_t messages = ShareOfMessages(memory.messages, memory.limit);
+  return !memory.limit || memory.used < (*memory.limit + messages) / 2;
 }
 
 // Clients may share their buffers, so the charges can be far above the real use. That must not harm

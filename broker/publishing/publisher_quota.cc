@@ -1,10 +1,10 @@
 // Publisher: makes messages wait for the quotas of their vhost, or refuses them.
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "broker/limits/message_memory.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/publisher.h"
 #include "raft/types.h"
@@ -17,9 +17,7 @@ constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 
 StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
   StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
-  const bool leaves_id = message.message.producer ||
-                         (queue.config.deduplication && !message.message.deduplication_id.empty());
-  if (leaves_id) demand.in_memory = std::max<uint64_t>(demand.in_memory, raft::kEntryOverheadBytes);
+  if (!queue.traits().is_stream || message.message.producer) demand.in_memory += kMemoryPerMessage;
   return demand;
 }
 
@@ -50,6 +48,11 @@ Refusal Publisher::PublishWithinQuota(const ClientMessage& message,
   state_ = State::kAwaitsRoom;
   if (Refusal refusal = route()) return refusal;
   if (!awaits_standby_) SendAllWaiting();
+  // A slice would keep the whole read from the socket in memory, which is not charged.
+  for (size_t i = waiting_.size(); i-- > 0 && waiting_[i].unpaid_bytes == 0;) {
+    base::BytesChain& content = waiting_[i].outgoing.content;
+    content = base::BytesChain(content.Flatten());
+  }
   if (!waiting_.empty() && waiting_memory_.IsFarBeyondMemory())
     return RefuseForQuota(Quota::kMemoryBytes);
   if (MayContinue()) state_ = State::kReady;
@@ -114,7 +117,8 @@ bool Publisher::SendWaiting(Waiting* waiting) {
   const OutgoingMessage& outgoing = waiting->outgoing;
   for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
     const QueuePointer& queue = outgoing.to[waiting->sent];
-    const QuotaWait wait = Reserve(DemandOf(outgoing, *queue), &waiting->reserved);
+    const StoreDemand demand = DemandOf(outgoing, *queue);
+    const QuotaWait wait = Reserve(demand, &waiting->reserved);
     const uint64_t number = waiting->ticket.value();
     if (wait.is_endless() && waiting->sent == 0 && number != 0 && !waits_at_quota_) {
       listener_->OnRefusedByQuota(wait);
@@ -126,8 +130,9 @@ bool Publisher::SendWaiting(Waiting* waiting) {
     queue::NewMessage message = outgoing.message;
     base::BytesChain content = outgoing.content;
     if (!SendTo(queue, waiting->ticket, message, content)) return false;
-    if (waiting->reserved.bytes() > 0)
-      sender_.platform->keep_until_measured(queue->group, std::exchange(waiting->reserved, {}));
+    if (waiting->reserved.bytes() == 0) continue;
+    sender_.platform->keep_until_measured(queue->group, ChargeSent(sender_.quota, demand));
+    waiting->reserved = {};
   }
   return true;
 }
@@ -150,8 +155,8 @@ bool Publisher::ReserveForCommit() {
 void Publisher::KeepUntilMeasured(const OutgoingMessage& committed) const {
   if (commit_->reserved.bytes() == 0) return;
   for (const QueuePointer& queue : committed.to) {
-    sender_.platform->keep_until_measured(
-        queue->group, ChargeUnmeasured(sender_.quota, DemandOf(committed, *queue)));
+    sender_.platform->keep_until_measured(queue->group,
+                                          ChargeSent(sender_.quota, DemandOf(committed, *queue)));
   }
 }
 

@@ -11,12 +11,24 @@
 
 #include "broker/ports/availability.h"
 #include "cluster/catalog/codec.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
 
 constexpr absl::Duration kReturnedPageTimeout = absl::Minutes(1);  // A repetition continues.
 constexpr ptrdiff_t kReturnedPagesMax = 16;
+
+// Makes dead letters of the messages for a waiting queue, if all nodes can read them. Their reason
+// is unknown. With any other, a retry loop would look like a cycle.
+void MarkDeadLetters(const cluster::Queue& target, uint32_t protocol,
+                     standby::AppendReturned* request) {
+  if (protocol < replication::kProtocolTenants || !target.name.starts_with("amq.dead-letters-"))
+    return;
+  for (standby::ReturnedMessage& each : request->messages) {
+    if (each.message.delay == 0) each.message.death = queue::DeathReason::kRejected;
+  }
+}
 
 standby::History HistoryIn(std::string_view bytes) {
   return standby::History::Decode(bytes).value_or(standby::History());
@@ -174,6 +186,7 @@ void RequestServer::Publish(const cluster::Shared<cluster::Queue>& queue,
                             standby::AppendReturned request, SiteResultFn done) {
   if (const char* const why = WhyNoTarget(*queue, request.is_stream))
     return done(absl::FailedPreconditionError(absl::StrCat("at the active site, ", why)));
+  MarkDeadLetters(*queue, context_.state().settings().protocol, &request);
   const auto start = [this, queue](standby::AppendReturned part, SiteResultFn then) {
     const auto is_busy = [](const Publishing& each) { return !each.publisher->is_finished(); };
     if (std::ranges::count_if(publishing_, is_busy) >= kReturnedPagesMax)

@@ -50,7 +50,6 @@ absl::Status ReturnedPublisher::Prepare() {
   if (request_.producer.empty() || request_.producer.size() > kProducerNameBytesMax)
     return absl::InvalidArgumentError("the name of the producer is invalid");
   const base::Bytes producer = ProducerId(ProducerOwner(), request_.producer);
-  const bool takes_letters = target_->queue()->name.starts_with("amq.dead-letters-");
   for (auto& [sequence, message, content, filter] : request_.messages) {
     if (std::max({sequence, message.delay, message.ttl.value_or(0)}) > queue::kCommandOrdinalMax ||
         message.deduplication_id.size() > queue::kDeduplicationIdBytesMax)
@@ -58,8 +57,6 @@ absl::Status ReturnedPublisher::Prepare() {
     if (!request_.is_stream) {
       if (const auto parsed = Message::Parse(content); !parsed.ok()) return parsed.status();
       message.producer = {.producer = producer, .sequence = sequence};
-      // The reason is unknown. With any other, a retry loop would look like a cycle.
-      if (takes_letters && message.delay == 0) message.death = queue::DeathReason::kRejected;
       continue;
     }
     stream::EntryReader reader(content.view());

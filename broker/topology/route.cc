@@ -16,6 +16,11 @@ uint64_t StepsOfKeys(std::span<const std::string_view> keys) {
   return steps;
 }
 
+// A message in a waiting queue would become a dead letter of another queue, with a forged x-death.
+bool TakesMessages(const cluster::Queue& queue) {
+  return !queue.name.starts_with("amq.dead-letters-");
+}
+
 }  // namespace
 
 // The list of destinations is also the work list: each exchange in it is visited in turn and adds
@@ -38,7 +43,8 @@ void VhostView::Route(const ExchangeView& exchange, const RouteInput& input,
       continue;
     }
     const QueuePointer* queue = queue_slots_.Find(slot);
-    if (queue != nullptr && *queue != nullptr) buffer->queues_.push_back(queue);
+    if (queue != nullptr && *queue != nullptr && TakesMessages(**queue))
+      buffer->queues_.push_back(queue);
   }
   if (!buffer->IsExhausted()) return;
   buffer->queues_.clear();
@@ -71,7 +77,8 @@ void VhostView::RouteByName(const RouteInput& input, RouteBuffer* buffer) const 
   Destinations& found = buffer->scratch_.destinations;
   for (const std::string_view key : input.keys) {
     const NamedQueue* queue = queues_.Find(key);
-    if (queue == nullptr || !found.Note(Destination::Queue(queue->slot))) continue;
+    if (queue == nullptr || !TakesMessages(*queue->record)) continue;
+    if (!found.Note(Destination::Queue(queue->slot))) continue;
     buffer->queues_.push_back(&queue->record);
   }
 }

@@ -11,6 +11,7 @@
 
 #include "broker/ports/reply_status.h"
 #include "cluster/catalog/mirroring.h"
+#include "cluster/catalog/pattern.h"
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
 #include "management/list.h"
@@ -120,13 +121,50 @@ bool HasDefinitionQuota(const Context& context, const std::string& name) {
   return vhost != nullptr && cluster::Enforced(vhost->record().limits.max_definition_bytes);
 }
 
+// The catalog's shard of each node compares a new pattern with all names, while other vhosts wait.
+// A quota bounds that. Without one, this thread tries the pattern first.
+absl::Status TryNewPattern(const Context& context, const cluster::Command& command) {
+  constexpr uint64_t kStepsMax = 10'000'000;  // For 100,000 names and a pattern with look-ahead.
+  const auto* const put = std::get_if<cluster::PutPolicy>(&command);
+  const auto topology = context.broker.topology();
+  const broker::VhostView* const vhost =
+      put == nullptr ? nullptr : topology->FindVhost(put->policy.vhost);
+  if (vhost == nullptr) return absl::OkStatus();
+  bool is_new = true;
+  vhost->ForEachPolicy(put->kind, [&](const cluster::Policy& stored) {
+    is_new = is_new && stored.pattern != put->policy.pattern;
+  });
+  const auto pattern = cluster::Pattern::Compile(put->policy.pattern);
+  if (!is_new || !pattern.ok()) return absl::OkStatus();  // The catalog refuses an invalid one.
+  cluster::PatternBudget budget(kStepsMax);
+  const auto compare = [&](const std::string& name) {
+    if (budget.left() > 0) (*pattern)->Compare(name, &budget);
+  };
+  vhost->ForEachQueue([&](const broker::QueuePointer& queue) { compare(queue->name); });
+  vhost->ForEachExchange([&](const broker::ExchangeView& each) { compare(each.record().name); });
+  if (budget.left() > 0) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("comparing the pattern of policy '", put->policy.name,
+                   "' with the names of vhost '", put->policy.vhost,
+                   "' takes too long. Use a pattern that begins with ^ and a fixed text, or let an "
+                   "administrator set the policy"));
+}
+
 // `success`: the status of the response after a real change.
 HttpResponse ChangePolicies(const Context& context, const Request& request,
                             const cluster::Command& command, int success) {
   HttpResponse response = Empty(success);
   std::vector<std::string> notes;
+  const std::string& vhost = request.Argument("vhost");
+  const bool has_quota = HasDefinitionQuota(context, vhost);
+  const bool is_free =
+      request.IsAdministrator() || (!has_quota && context.broker.topology()->vhost_count() == 1);
   const auto change = [&] {
-    if (request.is_dry_run) {
+    const absl::Status tried =
+        is_free || has_quota ? absl::OkStatus() : TryNewPattern(context, command);
+    if (!tried.ok()) {
+      response = Refused(tried);
+    } else if (request.is_dry_run) {
       const absl::StatusOr<api::Preview> preview = operations::PreviewCommand(context, command);
       response = preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
     } else if (const absl::Status status = context.Submit(command); !status.ok()) {
@@ -136,10 +174,8 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
     if (put != nullptr && response.status < 300)
       notes = operations::NotesOnPolicy(context, put->policy);
   };
-  const std::string& vhost = request.Argument("vhost");
-  const bool has_quota = HasDefinitionQuota(context, vhost);
   const absl::Duration credit = has_quota ? absl::ZeroDuration() : PolicyTurns::kCreditWithoutQuota;
-  if (request.IsAdministrator() || (!has_quota && context.broker.topology()->vhost_count() == 1)) {
+  if (is_free) {
     change();
   } else if (!context.policy_turns.Run(vhost, context.is_cancelled, change, credit)) {
     return Refused(absl::UnavailableError("the request was cancelled; nothing was changed"));

@@ -13,8 +13,9 @@ using amqp::ReplyCode;
 
 namespace {
 
-// Shorter pieces of a body are copied, because a slice needs as much memory.
-constexpr size_t kSliceMin = 4096;
+// Shorter pieces of a body are copied, because a slice can keep a block of 256 KiB. Frames of the
+// usual maximum size are longer.
+constexpr size_t kSliceMin = 120 << 10;
 // Larger properties are rare, and their memory is not kept for the next message.
 constexpr size_t kPropertiesKept = 1024;
 

@@ -68,14 +68,14 @@ TEST_F(ContentAssemblerTest, SmallPiecesAreCopiedTogether) {
 
 TEST_F(ContentAssemblerTest, LargePiecesAreNotCopied) {
   Begin();
-  content_.TakeHeader(Header(100'000), {.message_bytes = 1'000'000, .properties_bytes = 100});
-  const base::Bytes chunk = base::Bytes::Copy(std::string(60'000, 'x'));
-  content_.TakeBody(chunk.view().substr(0, 50'000), chunk);
+  content_.TakeHeader(Header(260'000), {.message_bytes = 1'000'000, .properties_bytes = 100});
+  const base::Bytes chunk = base::Bytes::Copy(std::string(140'000, 'x'));
+  content_.TakeBody(chunk.view().substr(0, 130'000), chunk);
   content_.TakeBody(chunk.view().substr(0, 10), chunk);
-  content_.TakeBody(chunk.view().substr(0, 49'990), chunk);
+  content_.TakeBody(chunk.view().substr(0, 129'990), chunk);
   ASSERT_EQ(content_.message().body.pieces().size(), 3u);
   EXPECT_EQ(content_.message().body.pieces()[0].data(), chunk.data());
-  EXPECT_EQ(content_.message().body, std::string(100'000, 'x'));
+  EXPECT_EQ(content_.message().body, std::string(260'000, 'x'));
 }
 
 TEST_F(ContentAssemblerTest, EmptyMessageIsCompleteWithItsHeader) {

@@ -40,6 +40,11 @@ void EntrySizes::KeepOnly(const base::IntervalSet& live) {
   if (spans_.empty()) spans_ = std::vector<Span>();  // An empty queue needs no memory.
 }
 
+uint64_t EntrySizes::BoundOf(raft::Index index) const {
+  const auto span = std::ranges::lower_bound(spans_, index.value(), {}, &Span::last);
+  return span == spans_.end() || span->first > index.value() ? 0 : span->largest;
+}
+
 std::string EntrySizes::Encode() const {
   std::string out;
   uint64_t before = 0;

@@ -30,6 +30,7 @@ class EntrySizes {
   // Lowers the bound. `live` must contain all added entries that are still needed.
   void KeepOnly(const base::IntervalSet& live);
   uint64_t bytes() const { return bytes_; }
+  uint64_t BoundOf(raft::Index index) const;  // For one live entry. 0 if it was not added.
 
   // Format: docs/formats/requests.md. The result is empty if there are no entries.
   std::string Encode() const;

@@ -224,6 +224,7 @@ class Group final : public GroupHandle {
   // entry if that is later.
   raft::StepResult ProposeAt(const SealedPayload& payload, raft::LogTime time);
   void Read(uint64_t tag, std::vector<raft::Index> indexes) override;
+  uint64_t EntryBytesMax(raft::Index index) const override { return entry_sizes_.BoundOf(index); }
   // Like Read(), for consecutive entries: at least one, and about `bytes_max` bytes at most.
   void ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max);
   // The same for any caller. `done` is not called if the group fails or is destroyed before.

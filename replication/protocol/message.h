@@ -264,7 +264,9 @@ struct Reply {
   RequestId id;
   // OK; UNAVAILABLE: not the leader, or no longer; RESOURCE_EXHAUSTED: busy; FAILED_PRECONDITION:
   // the queue is in use or not empty; NOT_FOUND: there is no message to peek at; INVALID_ARGUMENT;
-  // ABORTED: the ticket is void; DEADLINE_EXCEEDED: it is unknown whether the request was executed.
+  // ABORTED: the ticket is void; DEADLINE_EXCEEDED: it is unknown whether the request was executed;
+  // CANCELLED, with Counted: the queue may be removed, but still publishes dead letters. The sender
+  // should stop its use, and repeat the removal within a second.
   absl::StatusCode code = absl::StatusCode::kOk;
   std::string text;  // The reason for a failure, for display.
   NodeId leader;     // With UNAVAILABLE: the current leader, if known.

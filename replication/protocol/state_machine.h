@@ -58,6 +58,8 @@ class GroupHandle {
   // Reads single entries from memory or disk. The result arrives in StateMachine::OnRead() with the
   // same `tag`. Results of several calls may arrive in any order.
   virtual void Read(uint64_t tag, std::vector<raft::Index> indexes) = 0;
+  // Returns an upper bound for the size of an applied entry, or 0 if none is known.
+  virtual uint64_t EntryBytesMax(raft::Index /*index*/) const { return 0; }
 
   // Sends a message to a session on any node, including this one. It may be lost.
   virtual void Send(NodeId to, ShardNo shard, SessionMessage message) = 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 
 #include "base/bytes.h"
@@ -23,6 +24,9 @@ class DeadLetterSink {
   // Returns whether the application accepts dead letters of this group now. If not, the leader asks
   // again after 10 ms, then less often; until then, their contents remain in the log.
   virtual bool HasRoom(GroupId group) const = 0;
+  // Announces that the leader reads contents of up to `bytes`. It keeps the result until they have
+  // arrived, so that the application can count them against its room. Only called after HasRoom().
+  virtual std::shared_ptr<void> Reserve(GroupId /*group*/, uint64_t /*bytes*/) { return nullptr; }
   // Letters with `confirm` must be answered with QueueReplica::ConfirmDeadLetters(), in any order
   // and grouping. They are repeated after a change of leader. All others are sent at most once.
   // Also called without room, for letters whose contents were requested while there was room.

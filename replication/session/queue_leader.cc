@@ -13,6 +13,9 @@
 namespace warren::replication {
 namespace {
 
+// The decoded command shares its payload, and stays until the next one, to save allocations.
+constexpr size_t kKeptPayloadBytesMax = 4096;
+
 raft::LogTime After(raft::LogTime time, absl::Duration span) {
   return time + static_cast<uint64_t>(std::max<int64_t>(0, absl::ToInt64Microseconds(span)));
 }
@@ -49,14 +52,13 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
 // ---- Commands of sessions -----------------------------------------------------------------------
 
 void QueueLeader::OnCommand(NodeId from, SessionCommand&& command) {
+  const bool is_large = command.payload.bytes.size() > kKeptPayloadBytesMax;
   const bool whole = base::Crc32c(command.payload.bytes.view()) == command.payload.crc &&
                      entry_.Open(command.payload.bytes).ok() &&
                      queue::DecodeCommandInto(entry_.command(), command_).ok();
   if (!whole) {
     Refuse(from, command, SessionRefusal::kDamaged, command.number);
-    return;
-  }
-  if (const auto* attach = std::get_if<queue::AttachSession>(&command_)) {
+  } else if (const auto* attach = std::get_if<queue::AttachSession>(&command_)) {
     LetAttach(from, std::move(command), *attach);
   } else if (const auto* detach = std::get_if<queue::DetachSession>(&command_)) {
     if (detach->session == command.session && detach->epoch == command.epoch) {
@@ -67,6 +69,9 @@ void QueueLeader::OnCommand(NodeId from, SessionCommand&& command) {
   } else {
     Refuse(from, command, SessionRefusal::kDamaged, command.number);
   }
+  if (!is_large) return;
+  entry_ = QueueEntry();
+  if (auto* publish = std::get_if<queue::Publish>(&command_)) publish->messages.clear();
 }
 
 void QueueLeader::LetAttach(NodeId from, SessionCommand&& command,
@@ -363,9 +368,8 @@ void QueueLeader::Stop(NodeId leader) {
   for (const UnderWay& each : under_way_) give_up(each.origin);
   for (const Proposal& each : batch_) give_up(each.origin);
   for (const Peek& each : peeks_) give_up(each.asker);
-  uint64_t lost = 0;  // The next leader repeats only the others.
-  for (const queue::DeadLetter& letter : dead_letters_) lost += letter.confirm ? 0 : 1;
-  if (lost > 0) sinks_.dead_letters->OnDeadLettersLost(group_->group(), lost);
+  // The next leader repeats only the others.
+  if (unkept_letters_ > 0) sinks_.dead_letters->OnDeadLettersLost(group_->group(), unkept_letters_);
 }
 
 }  // namespace warren::replication

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -74,6 +75,8 @@ class QueueLeader {
   // only because of this claim.
   void AddClaims(base::IntervalSet* claims) const;
   bool HasClaims() const;
+  // Without those that the machine keeps, and counts itself.
+  size_t pending_letters() const { return unkept_letters_; }
 
   // Returns the answer to a request whose command had these effects.
   static Reply ResultOf(const queue::Command& command, const queue::Effects& effects);
@@ -142,6 +145,7 @@ class QueueLeader {
   void ReportIfAbandoned();
   void Settle(raft::EntryId id, const queue::Command& command, const queue::Effects& effects);
   void PumpDeadLetters();
+  void RequestDeadLetters(size_t letters_max);
 
   // queue_leader_requests.cc: requests.
   void Answer(const Asker& asker, Reply reply);
@@ -158,6 +162,8 @@ class QueueLeader {
   bool IsOfSuspectedNode(SessionId id) const;
   void DetachFenced();
   bool DelaysRemoval();
+  bool IsEnding() const;
+  std::optional<Reply> WhyNotRemoveNow(const queue::Remove& remove);
   void DetachOvertaken(bool has_new_consumer);
   void DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach);
 
@@ -184,13 +190,27 @@ class QueueLeader {
   base::Ring<queue::DeadLetter> dead_letters_;  // Not passed to the sink yet.
   // Number of the first ones whose contents were requested while the sink had room.
   size_t dead_letters_requested_ = 0;
+  std::shared_ptr<void> dead_letter_room_;  // For these contents.
   absl::Duration dead_letter_retry_ = config_.busy_retry;
+  size_t unkept_letters_ = 0;  // Those of `dead_letters_` without `confirm`.
+  uint64_t dead_letters_passed_ = 0;
   struct Removal {
-    raft::Index after;    // The last entry that was pending at the first request.
-    raft::LogTime until;  // Then it no longer waits.
+    raft::Index after;  // The last entry that was pending at the first request.
+    raft::LogTime asked_at;
+    raft::LogTime moved_at;  // When `passed` last changed.
+    // Values of `dead_letters_passed_`: at the last request, and at which the removal proceeds.
+    uint64_t passed = 0;
+    std::optional<uint64_t> awaited{};
+    bool is_granted = false;  // The sender treats the queue as deleted.
   };
   std::optional<Removal> removal_;
-  raft::Index proposed_;  // The last entries.
+  struct Expiry {  // Was reported, so a removal may follow.
+    raft::Index entry;
+    raft::LogTime at;
+  };
+  std::optional<Expiry> expiry_;
+  raft::Index touched_after_;  // The entry before the last Touch that was requested.
+  raft::Index proposed_;       // The last entries.
   raft::Index applied_;
   base::Ring<Peek> peeks_;
   bool is_removed_ = false;  // An applied entry has deleted the queue.

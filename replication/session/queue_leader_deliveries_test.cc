@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "replication/protocol/session_id.h"
+#include "replication/protocol/versions.h"
 #include "replication/session/queue_leader.h"
 #include "replication/session/testing/queue_leader_fixture.h"
 
@@ -164,6 +165,27 @@ TEST(QueueLeaderDeadLetterTest, DeadLettersStayInTheLogUntilThereIsRoom) {
   EXPECT_FALSE(replica.HasClaims());
 }
 
+TEST(QueueLeaderDeadLetterTest, RemovalStopsWaitingIfNoLetterLeaves) {
+  FakeGroup group;
+  Sink sink;
+  sink.has_room = false;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.dead_letters = &sink});
+  ExpireAtMostOnce(1, replica, group);
+  const auto remove = [&] {
+    replica.OnMessage(NodeId(2), NodeId(1), Request{.id = RequestId(1), .what = queue::Remove()});
+    group.Commit(replica);
+    return group.Take<Reply>().at(0).code;
+  };
+  group.cluster_protocol = kProtocolMirroredQueues;
+  EXPECT_EQ(remove(), absl::StatusCode::kResourceExhausted);
+  group.cluster_protocol = kProtocolTenants;
+  for (int second = 0; second < 20; ++second) {
+    EXPECT_EQ(remove(), absl::StatusCode::kCancelled);
+    group.now = group.now + queue::kSecond;
+  }
+  EXPECT_EQ(remove(), absl::StatusCode::kOk);
+}
+
 // Other queues may fill the room during the read. The contents were then read again, often many
 // times.
 TEST(QueueLeaderDeadLetterTest, RequestedContentsArePassedOnWithoutRoom) {
@@ -239,6 +261,35 @@ class Ears final : public QueueEvents {
   int expired = 0;
   int unused = 0;
 };
+
+TEST(QueueLeaderEventsTest, DeclarationAfterTheExpiryKeepsTheQueue) {
+  FakeGroup group;
+  Ears sinks;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
+  queue::QueueConfig config;
+  config.expires = queue::kSecond;
+  ASSERT_TRUE(replica.Restore(QueueReplica::InitialState(config)).ok());
+  replica.StartLeading(raft::Term(1));
+  const auto ask = [&](const Question& what) {
+    replica.OnMessage(NodeId(2), NodeId(1), Request{.id = RequestId(1), .what = what});
+    group.Commit(replica);
+    return group.Take<Reply>().at(0).code;
+  };
+  const auto expire = [&] {
+    sinks.expired = 0;
+    for (int i = 0; i < 10 && sinks.expired == 0; ++i) {
+      PassDeadline(replica, group);
+      group.Commit(replica);
+    }
+    ASSERT_EQ(sinks.expired, 1);
+  };
+  ask(queue::Touch());
+  expire();
+  ask(queue::Touch());
+  EXPECT_EQ(ask(queue::Remove{.if_unused = true}), absl::StatusCode::kFailedPrecondition);
+  expire();
+  EXPECT_EQ(ask(queue::Remove{.if_unused = true}), absl::StatusCode::kOk);
+}
 
 TEST(QueueLeaderEventsTest, OnlyTheLastConsumerIsReported) {
   FakeGroup group;

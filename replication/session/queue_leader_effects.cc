@@ -204,12 +204,18 @@ void QueueLeader::SendDeliveries(const queue::Effects& effects) {
 
 void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
   if (sinks_.dead_letters == nullptr) return;
-  for (const queue::DeadLetter& letter : effects.dead_letters) dead_letters_.PushBack(letter);
+  for (const queue::DeadLetter& letter : effects.dead_letters) {
+    dead_letters_.PushBack(letter);
+    if (!letter.confirm) ++unkept_letters_;
+  }
 }
 
 void QueueLeader::ReportUse(const queue::Command& command, const queue::Effects& effects) {
   if (sinks_.events == nullptr) return;
-  if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
+  if (effects.queue_expired) {
+    expiry_ = {.entry = applied_, .at = group_->Clock()};
+    sinks_.events->OnQueueExpired(group_->group());
+  }
   if (effects.departures.delivery_limit > 0) {
     sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
   }
@@ -279,6 +285,7 @@ bool QueueLeader::HasClaims() const {
 
 void QueueLeader::PumpDeadLetters() {
   if (dead_letters_.empty()) return;
+  dead_letter_room_ = nullptr;
   const auto has_room = [this] {
     if (sinks_.dead_letters->HasRoom(group_->group())) {
       dead_letter_retry_ = config_.busy_retry;
@@ -292,6 +299,10 @@ void QueueLeader::PumpDeadLetters() {
   // Requested contents are passed on even if there is no room now. Otherwise the cache would drop
   // them, and they would be read again.
   size_t left = has_room() ? dead_letters_.size() : dead_letters_requested_;
+  if (constexpr size_t kBatchMax = 16'384; left > kBatchMax) {
+    left = kBatchMax;
+    RetryAfter(config_.busy_retry);
+  }
   std::vector<DeadLetterWithContent> ready;
   for (; left > 0; --left) {
     const queue::DeadLetter& letter = dead_letters_.front();
@@ -302,15 +313,31 @@ void QueueLeader::PumpDeadLetters() {
       dead_letters_requested_ = std::max<size_t>(dead_letters_requested_, 1);
       break;
     }
+    if (!letter.confirm) --unkept_letters_;
     dead_letters_.PopFront();
+    ++dead_letters_passed_;
     if (dead_letters_requested_ > 0) --dead_letters_requested_;
   }
   if (!ready.empty()) sinks_.dead_letters->OnDeadLetters(group_->group(), ready);
-  if (dead_letters_.empty() || !has_room()) return;
-  dead_letters_requested_ = std::min(dead_letters_.size(), config_.read_ahead_entries_max);
-  for (size_t i = 0; i < dead_letters_requested_; ++i) {  // Read together with the first one.
-    reader_.Find(raft::Index(dead_letters_[i].position.entry.value()));
+  if (dead_letters_.empty()) return;
+  RequestDeadLetters(has_room() ? config_.read_ahead_entries_max : dead_letters_requested_);
+}
+
+void QueueLeader::RequestDeadLetters(size_t letters_max) {
+  letters_max = std::min(letters_max, dead_letters_.size());
+  uint64_t bytes = 0;
+  raft::Index previous;
+  for (dead_letters_requested_ = 0; dead_letters_requested_ < letters_max;
+       ++dead_letters_requested_) {
+    const raft::Index index(dead_letters_[dead_letters_requested_].position.entry.value());
+    if (std::exchange(previous, index) == index) continue;
+    if (bytes >= config_.dead_letter_read_bytes_max) break;
+    bytes += group_->EntryBytesMax(index);
+    reader_.Find(index);
   }
+  // An entry that cannot be read must not keep the room of other queues.
+  if (bytes > 0 && !reader_.HasFailed())
+    dead_letter_room_ = sinks_.dead_letters->Reserve(group_->group(), bytes);
 }
 
 void QueueLeader::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries) {

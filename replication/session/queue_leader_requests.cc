@@ -3,13 +3,20 @@
 #include <utility>
 
 #include "replication/protocol/peek_place.h"
+#include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
 #include "replication/session/queue_leader.h"
 
 namespace warren::replication {
 namespace {
 
-constexpr uint64_t kRemovalDelayMaxUs = 5'000'000;
+// A removal proceeds if no dead letter has left for so long. The sink needs less time to pass over
+// targets that do not answer.
+constexpr uint64_t kRemovalStallMaxUs = 20'000'000;
+// Senders repeat a delayed removal within a second, so a request after this time is a new one.
+constexpr uint64_t kRemovalPauseMaxUs = 3'000'000;
+// A removal with if_unused is attributed to an expiry that was reported at most so long ago.
+constexpr uint64_t kExpiryRemovesWithinUs = 5'000'000;
 
 std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, uint64_t place) {
   const std::optional<queue::OrderKey> key = LeasedKeyAt(place);
@@ -27,14 +34,52 @@ void QueueLeader::Answer(const Asker& asker, Reply reply) {
   group_->Send(asker.node, asker.shard, std::move(reply));
 }
 
-// Messages that were rejected just before a deletion must reach the dead-letter exchange.
+// Messages that have died before a deletion must reach the dead-letter exchange. Those that die
+// later are not awaited, because publishers could then prevent the deletion.
 bool QueueLeader::DelaysRemoval() {
-  if (!removal_) removal_ = {proposed_ + batch_.size(), group_->Clock() + kRemovalDelayMaxUs};
+  const raft::LogTime now = group_->Clock();
+  if (!removal_ || now > removal_->asked_at + kRemovalPauseMaxUs)
+    removal_ = Removal{.after = proposed_ + batch_.size(), .asked_at = now, .moved_at = now};
+  Removal& removal = *removal_;
+  removal.asked_at = now;
+  if (std::exchange(removal.passed, dead_letters_passed_) != dead_letters_passed_)
+    removal.moved_at = now;
   const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
-                          machine_->GetCounts().leased > 0 && applied_ < removal_->after;
-  if ((may_reject || !dead_letters_.empty()) && group_->Clock() < removal_->until) return true;
+                          machine_->GetCounts().leased > 0 && applied_ < removal.after;
+  if (!removal.awaited && !may_reject) removal.awaited = removal.passed + dead_letters_.size();
+  const bool is_pending = !removal.awaited || removal.passed < *removal.awaited;
+  if (is_pending && now < removal.moved_at + kRemovalStallMaxUs) return true;
   removal_.reset();
   return false;
+}
+
+bool QueueLeader::IsEnding() const {
+  return removal_ && removal_->is_granted &&
+         group_->Clock() <= removal_->asked_at + kRemovalPauseMaxUs;
+}
+
+std::optional<Reply> QueueLeader::WhyNotRemoveNow(const queue::Remove& remove) {
+  Reply reply;
+  // A client has declared the queue after its expiry, and may have published since.
+  if (remove.if_unused && expiry_ && touched_after_ >= expiry_->entry &&
+      group_->Clock() < expiry_->at + kExpiryRemovesWithinUs) {
+    expiry_.reset();
+    reply.code = absl::StatusCode::kFailedPrecondition;
+    reply.text = "in use";
+    return reply;
+  }
+  if (!DelaysRemoval()) return std::nullopt;
+  reply.code = absl::StatusCode::kResourceExhausted;  // The request is repeated at once.
+  reply.text = "is publishing its last dead letters";
+  // Only the machine can tell that no message arrives between the check and the removal.
+  const queue::Counts counts = machine_->GetCounts();
+  const bool needs_machine =
+      remove.if_empty || remove.if_no_messages || (remove.if_unused && counts.consumers > 0);
+  if (needs_machine || !removal_->awaited || group_->protocol() < kProtocolTenants) return reply;
+  removal_->is_granted = true;
+  reply.code = absl::StatusCode::kCancelled;
+  reply.answer = Counted{counts.ready};
+  return reply;
 }
 
 void QueueLeader::OnRequest(NodeId from, Request&& request) {
@@ -57,13 +102,16 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
     }
     propose(*configure);
   } else if (auto* remove = std::get_if<queue::Remove>(&request.what)) {
-    if (!DelaysRemoval()) return propose(*remove);
-    reply.code = absl::StatusCode::kResourceExhausted;  // The sender repeats the request.
-    reply.text = "is publishing its last dead letters";
+    std::optional<Reply> why_not = WhyNotRemoveNow(*remove);
+    why_not ? Answer(asker, *std::move(why_not)) : propose(*remove);
+  } else if (IsEnding()) {
+    reply.code = absl::StatusCode::kNotFound;
+    reply.text = "the queue has been deleted";
     Answer(asker, std::move(reply));
   } else if (auto* purge = std::get_if<queue::Purge>(&request.what)) {
     propose(*purge);
   } else if (auto* touch = std::get_if<queue::Touch>(&request.what)) {
+    touched_after_ = proposed_ + batch_.size();
     propose(*touch);
   } else if (auto* cancel = std::get_if<queue::CancelDelayed>(&request.what)) {
     propose(*cancel);

@@ -100,6 +100,10 @@ base::IntervalSet QueueReplica::NeededEntries() const {
   return entries;
 }
 
+size_t QueueReplica::CountPendingLetters() const {
+  return leader_ == nullptr ? 0 : leader_->pending_letters();
+}
+
 bool QueueReplica::HasClaims() const { return leader_ != nullptr && leader_->HasClaims(); }
 
 bool QueueReplica::IsLive(raft::Index index) const {

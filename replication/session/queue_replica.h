@@ -27,6 +27,8 @@ struct QueueReplicaConfig {
   size_t read_cache_bytes_max = 256 * 1024;
   // Maximum number of entries that are read ahead for one session.
   size_t read_ahead_entries_max = 64;
+  // Beyond this size, no further entry is read ahead for dead letters.
+  uint64_t dead_letter_read_bytes_max = uint64_t{4} << 20;
   // An outcome with this much content is sent; further content follows in another one.
   size_t outcome_bytes_max = 256 * 1024;
   // How long a session waits after the group was busy.
@@ -92,6 +94,7 @@ class QueueReplica final : public StateMachine {
   void ConfirmDeadLetters(queue::ConfirmDeadLetters answers);
 
   base::IntervalSet NeededEntries() const;  // Image::live, without the cost of the state.
+  size_t CountPendingLetters() const;       // That the leader has not passed to the sink yet.
   const queue::Machine& machine() const { return machine_; }
   queue::Machine& mutable_machine() { return machine_; }  // Requires: it has no group.
   // Number of entries that this version cannot decode. They have no effect.

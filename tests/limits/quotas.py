@@ -201,6 +201,37 @@ class QuotasTest(QuotaCase):
         client.ask("queue.purge", {"queue": "volatile"})
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
+    def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
+        self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
+        self.declare("source", queue_type="quorum", overflow="reject-publish", dead_letter_exchange="amq.fanout",
+                     dead_letter_strategy="at-least-once")
+        self.client().publish_confirmed("source", [b""] * 7900)
+        await_that(lambda: self.used("max-stored-bytes") >= 7900 * 128, "the messages are charged")
+        client = self.client()
+        client.ask("confirm.select", {})
+        for confirmed in range(7900, 10_000):
+            client.publish("", "source", b"")
+            if client.next(TIMEOUT).name == "basic.nack":
+                break
+        else:
+            self.fail("no quota bounds the number of messages")
+        self.assertGreaterEqual(confirmed, 8000)
+        self.assertIn("max-memory-bytes", client.next(TIMEOUT, channel=0).fields["reason"])
+        worker = self.client()
+        worker.ask("basic.consume", {"queue": "source"})
+        tags = [worker.next(TIMEOUT).fields["delivery-tag"] for _ in range(confirmed)]
+        worker.say("basic.nack", {"delivery-tag": tags[-1], "multiple": True, "requeue": False})
+        await_that(lambda: self.node.api("GET", f"/queues/{self.vhost}/source")[1].get("messages_dlx") == confirmed,
+                   "the letters are kept")
+        self.assertGreaterEqual(self.used("max-memory-bytes"), 1_024_000)
+        self.limit("max-memory-bytes", 1_000_000)  # A backlog beyond the quota locks out no consumer.
+        consumer = self.client()
+        consumer.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
+        consumer.ask("basic.consume", {"queue": "q", "no-ack": True})
+        for _ in range(confirmed):
+            self.assertEqual(consumer.next(2 * TIMEOUT).name, "basic.deliver")
+        self.assertEqual(client.next(TIMEOUT, channel=0).name, "connection.unblocked")
+
     def test_remembered_ids_count_as_memory(self):
         self.limit("max-memory-bytes", 60_000)
         client = self.client()
@@ -321,24 +352,48 @@ class DeadLetterQuotasTest(QuotaCase):
         self.node = self.enterContext(Node(management=True))
         self.declare("q")
         self.client().ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
-        for name in ("exclusive", "auto-delete"):
+        for kind, end in itertools.product(("exclusive", "auto-delete"), ("close", "disconnect")):
+            name = f"{kind}-{end}"
             with self.subTest(name):
-                client = self.client()
-                client.ask("queue.declare", {"queue": name, name: True,
+                reader, client = self.client(), self.client()
+                reader.ask("queue.purge", {"queue": "q"})
+                client.ask("queue.declare", {"queue": name, kind: True,
                                              "arguments": {"x-dead-letter-exchange": Value("S", "amq.fanout")}})
                 self.client().publish_confirmed(name, [BODY] * 200)  # More than a shard publishes at once.
                 client.ask("basic.consume", {"queue": name})
-                last = [client.next(TIMEOUT) for _ in range(200)][-1]
+                tag = [client.next(TIMEOUT) for _ in range(200)][-1].fields["delivery-tag"]
 
-                client.say("basic.nack", {"delivery-tag": last.fields["delivery-tag"], "multiple": True, "requeue": False})
-                if name == "exclusive":  # Its deletion is not ordered behind requests of the same read.
-                    client.ask("basic.qos", {})
-                client.say("connection.close", {"reply-code": 200}, channel=0)
+                with client.connection.corked():
+                    client.say("basic.nack", {"delivery-tag": tag, "multiple": True, "requeue": False})
+                    if end == "close":
+                        client.say("connection.close", {"reply-code": 200}, channel=0)
+                    else:
+                        client.connection.half_close()
 
-                reader = self.client()
                 await_that(lambda reader=reader: reader.ask("queue.declare", {"queue": "q", "passive": True})
                            .fields["message-count"] == 200, "all dead letters arrive")
-                reader.ask("queue.purge", {"queue": "q"})
+                await_that(lambda name=name: self.node.api("GET", f"/queues/%2F/{name}")[0] == 404, "the queue is deleted")
+
+    def test_the_deletion_of_an_exclusive_queue_does_not_overtake_its_rejections(self):
+        """Only a catalog on a fast disk can overtake them, as with TMPDIR=/dev/shm, and only in a few rounds."""
+        self.node = self.enterContext(Node(management=True, settings={"shards": 2}))
+        self.declare("q")
+        reader, rounds = self.client(), 200
+        reader.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
+        for name in map(str, range(rounds)):
+            client = self.client()
+            client.ask("queue.declare", {"queue": name, "exclusive": True,
+                                         "arguments": {"x-dead-letter-exchange": Value("S", "amq.fanout")}})
+            client.publish_confirmed(name, [b""] * 2)
+            tags = [client.ask("basic.get", {"queue": name}).fields["delivery-tag"] for _ in range(2)]
+
+            client.say("basic.reject", {"delivery-tag": tags[0], "requeue": False})
+            with client.connection.corked():
+                client.say("basic.reject", {"delivery-tag": tags[1], "requeue": False})
+                client.say("connection.close", {"reply-code": 200}, channel=0)
+
+        await_that(lambda: reader.ask("queue.declare", {"queue": "q", "passive": True})
+                   .fields["message-count"] == 2 * rounds, "all dead letters arrive")
 
     def test_waiting_letters_keep_the_guarantees_of_their_queue(self):
         sites = self.enterContext(Sites(management=True))
@@ -396,6 +451,127 @@ class DeadLetterQuotasTest(QuotaCase):
         self.node.ctl("restore", backup, "--append")
 
         await_that(lambda: client.take_all("work"), "the appended letter returns")
+
+    def test_the_restore_of_one_queue_names_the_letters_that_it_leaves_out(self):
+        self.node = self.enterContext(Node(management=True))
+        client, backup = self.client(), self.node.folder / "backup"
+        self.declare("work", dead_letter_exchange="amq.fanout")
+        for name in ("failed", "audit"):
+            self.declare(name)
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.client().publish_confirmed("work", [BODY])
+        self.limit("max-stored-bytes", 1)
+        frame = client.ask("basic.get", {"queue": "work"})
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(self.waiting_letters, "the dead letter waits")
+        self.node.ctl("backup", backup)
+        [waiting] = {each["name"] for each in self.node.api("GET", "/queues")[1]} - {"work", "failed", "audit"}
+        for name in (waiting, "work", "failed"):
+            self.node.ctl("delete_queue", name)
+        self.limit("max-stored-bytes", -1)
+
+        for name in ("work", "failed"):
+            self.assertIn(waiting, self.node.attempt("restore", backup, "--queue", name).stderr)
+        self.node.ctl("restore", backup, "--queue", waiting, "--append")
+
+        await_that(lambda: client.take_all("failed"), "the letter arrives", 2 * TIMEOUT)
+
+    def let_letters_wait(self, bodies, quota, home=None):
+        """Their targets are "q" and "second", on the node `home`. Returns the name of the waiting queue."""
+        client = self.client(home)
+        for name in ("q", "second"):
+            client.ask("queue.declare", {"queue": name, "durable": True,
+                                         "arguments": {"x-queue-leader-locator": Value("S", "client-local")}})
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.declare("work", dead_letter_exchange="amq.fanout")
+        self.client().publish_confirmed("work", bodies)
+        self.limit("max-stored-bytes", quota)
+        self.await_stored(sum(map(len, bodies)) - 1)
+        client = self.client()
+        for _ in bodies:
+            frame = client.ask("basic.get", {"queue": "work"})
+            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: self.waiting_letters() == len(bodies), "the dead letters wait")
+        return next(each["name"] for each in self.node.api("GET", "/queues")[1] if each["name"].startswith("amq."))
+
+    def test_waiting_letters_stay_while_their_targets_are_down(self):
+        nodes = self.enterContext(Cluster("abc", management=True))
+        self.node = nodes["a"]
+        self.let_letters_wait([BODY], 1, home=nodes["c"])
+        nodes.await_votes()
+        nodes["c"].stop()
+        self.limit("max-stored-bytes", -1)
+        time.sleep(8)  # For a retry. Without one the test passes too.
+        self.assertEqual(self.waiting_letters(), 1)
+        nodes["c"].start()
+        await_that(lambda: self.waiting_letters() == 0, "the letter leaves", 4 * TIMEOUT)
+        for name in ("q", "second"):
+            await_that(lambda name=name: self.client().take_all(name), "the letter arrives")
+
+    def test_consumers_empty_a_vhost_that_is_full_of_waiting_letters(self):
+        self.node = self.enterContext(Node(management=True))
+        self.let_letters_wait([BODY] * 13, QUOTA)
+        consumers = {name: self.client() for name in ("q", "second")}
+        for name, each in consumers.items():
+            each.ask("basic.consume", {"queue": name, "no-ack": True})
+        for each in consumers.values():
+            self.assertEqual([each.next(2 * TIMEOUT).name for _ in range(13)], ["basic.deliver"] * 13)
+
+    def test_waiting_letters_leave_while_clients_use_most_of_the_memory(self):
+        self.node = self.enterContext(Node(management=True))
+        self.let_letters_wait([BODY] * 13, QUOTA)
+        self.limit("max-memory-bytes", 10**9)
+        self.declare("idle")
+        idle = self.client()
+        for _ in range(100):
+            idle.ask("basic.consume", {"queue": "idle"})
+        self.limit("max-memory-bytes", self.used("max-memory-bytes") * 3 // 2)
+        consumers = {name: self.client() for name in ("q", "second")}
+        for name, each in consumers.items():
+            each.ask("basic.consume", {"queue": name, "no-ack": True})
+        for each in consumers.values():
+            self.assertEqual([each.next(2 * TIMEOUT).name for _ in range(13)], ["basic.deliver"] * 13)
+
+    def test_consumers_empty_a_vhost_whose_memory_is_full_of_waiting_letters(self):
+        self.node = self.enterContext(Node(management=True))
+        client = self.client()
+        for name in ("q", "second"):
+            self.declare(name)
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.declare("work", dead_letter_exchange="amq.fanout")
+        client.publish_confirmed("work", [b""] * 8000)
+        self.limit("max-memory-bytes", 1_000_000)  # Half of it is for 3,906 messages.
+        self.await_stored(8000 * 128 - 1)
+        self.node.api("PUT", "/policies/%2F/p", {"pattern": "^work$", "definition": {"max-length": 0}})
+        await_that(self.waiting_letters, "the dead letters wait")
+        client.ask("basic.consume", {"queue": "q", "no-ack": True})
+        for _ in range(8000):
+            self.assertEqual(client.next(4 * TIMEOUT).name, "basic.deliver")
+
+    def test_a_target_that_is_too_long_refuses_a_waiting_letter_for_good(self):
+        self.node = self.enterContext(Node(management=True))
+        self.let_letters_wait([BODY], 1)
+        self.node.api("PUT", "/policies/%2F/p", {
+            "pattern": "^second$", "definition": {"max-length": 0, "overflow": "reject-publish"}})
+        self.limit("max-stored-bytes", -1)
+        await_that(lambda: self.waiting_letters() == 0, "the letter leaves", 2 * TIMEOUT)
+        self.assertEqual(len(self.client().take_all("q")), 1)
+
+    def test_clients_cannot_publish_to_a_waiting_queue(self):
+        self.node = self.enterContext(Node(management=True))
+        waiting = self.let_letters_wait([BODY], 1)
+        self.limit("max-stored-bytes", -1)
+        self.client().ask("queue.bind", {"queue": waiting, "exchange": "amq.direct", "routing-key": waiting})
+        for exchange in ("amq.default", "amq.direct"):
+            self.assertEqual(self.node.api("POST", f"/exchanges/%2F/{exchange}/publish", {
+                "properties": {}, "routing_key": waiting, "payload": "", "payload_encoding": "string"})[1],
+                {"routed": False})
+
+    def test_the_tools_name_waiting_letters(self):
+        self.node = self.enterContext(Node(management=True))
+        waiting = self.let_letters_wait([BODY], 1)
+        self.assertIn("dead letters of 'work'", self.node.attempt("list_dead_letters", waiting).stderr)
+        await_that(lambda: waiting in self.node.attempt("doctor").stdout, "doctor names the queue", 2 * TIMEOUT)
 
     def test_copies_count_while_they_are_on_their_way(self):
         self.node = self.enterContext(Node(management=True))

@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import http.client
+import itertools
 import pathlib
 import re
 import unittest
@@ -36,18 +37,17 @@ class TenantCase(unittest.TestCase):
     def put(self, path, body):
         return self.node.api("PUT", path, body, login=JOE)
 
-    def send(self, method, path, body):
+    def send(self, method, path, body, login=JOE):
         """Sends a request of the tenant, and returns its connection."""
         connection = http.client.HTTPConnection("127.0.0.1", self.node.management_port, timeout=TIMEOUT)
         self.enterContext(contextlib.closing(connection))
         connection.request(method, "/api" + path, body,
-                           {"Authorization": "Basic " + base64.b64encode(":".join(JOE).encode()).decode()})
+                           {"Authorization": "Basic " + base64.b64encode(":".join(login).encode()).decode()})
         return connection
 
 
 class HttpSharesTest(TenantCase):
-    def test_an_administrator_can_delete_a_user_with_slow_requests_which_then_end(self):
-        self.start()
+    def send_slow_requests(self, logins):
         client, queues = self.client(), [f"dead{number}" for number in range(40)]
         client.ask("basic.qos", {"prefetch-count": 1})
         for queue in queues:  # A redrive waits for the single active consumer.
@@ -57,9 +57,24 @@ class HttpSharesTest(TenantCase):
         for queue in queues:
             client.ask("basic.consume", {"queue": queue})
             self.assertEqual(client.next().name, "basic.deliver")
-        redrives = [self.send("POST", f"/queues/own/{queue}/redrive", "{}") for queue in queues]
+        return [self.send("POST", f"/queues/own/{queue}/redrive", "{}", login)
+                for queue, login in zip(queues, itertools.cycle(logins))]
+
+    def test_an_administrator_can_delete_a_user_with_slow_requests_which_then_end(self):
+        self.start()
+        redrives = self.send_slow_requests([JOE])
         self.assertEqual(self.node.api("DELETE", "/users/joe")[0], 204)
         self.assertIn(401, [each.getresponse().status for each in redrives])
+
+    def test_the_users_of_one_tenant_leave_threads_for_another_tenant(self):
+        self.start()
+        vhosts = {f"joe{number}": "own" for number in range(20)} | {"ann": "/"}
+        self.node.api("POST", "/definitions", {
+            "users": [{"name": name, "password": "secret", "tags": ["policymaker"]} for name in vhosts],
+            "permissions": [permissions(name, vhost) for name, vhost in vhosts.items()]})
+        self.send_slow_requests([(name, "secret") for name in vhosts if name != "ann"])
+        policy = '{"pattern": "^x", "definition": {"max-length": 1}}'
+        self.assertEqual(self.send("PUT", "/policies/%2F/p", policy, ("ann", "secret")).getresponse().status, 201)
 
     def test_a_user_s_connections_do_not_displace_one_that_has_not_sent_its_request_yet(self):
         self.start({"management.tcp.max_connections": 8})
@@ -128,6 +143,16 @@ class DefinitionBytesTest(TenantCase):
         self.assertEqual(self.put("/exchanges/own/aaaa-", {"type": "direct"})[0], 201)
         self.node.ctl("delete_vhost", "/")
         self.assertEqual(self.put(slow, {"type": "direct"})[0], 201)
+
+    def test_the_default_refuses_a_pattern_that_is_slow_for_all_names_together(self):
+        self.start()
+        self.node.api("POST", "/definitions/own", {
+            "exchanges": [{"name": f"{'a' * 35}{number}", "type": "direct", "durable": True} for number in range(10_000)]})
+        slow = {"pattern": "(?=a)a*?(?=b)", "definition": {"alternate-exchange": "x"}}
+        self.assertIn("takes too long", str(self.put("/policies/own/p", slow)))
+        self.assertEqual(self.put("/policies/own/p", {**slow, "pattern": r"^(?!.*\.dlq$)"})[0], 201)
+        self.assertEqual(self.node.api("PUT", "/policies/own/p", slow)[0], 204)
+        self.assertEqual(self.put("/policies/own/p", {**slow, "priority": 1})[0], 204)
 
     def test_the_default_accepts_a_policy_for_each_name(self):
         self.start()

@@ -1,6 +1,7 @@
 """The steps of a switchover: a lost link between them, and the queues that the old site keeps."""
 
 import contextlib
+import json
 import os
 import subprocess
 import unittest
@@ -9,7 +10,7 @@ from tests.harness import programs
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp
 from tests.harness.waiting import TIMEOUT, await_that
-from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, consume, declare, numbers, publish, take
+from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, consume, declare, numbers, publish, set_policy, take
 from tests.standby.link import Link
 from tests.standby.losses import read_stream, restore_directory, save_directory
 
@@ -31,9 +32,9 @@ def role_of(site):
 
 
 @contextlib.contextmanager
-def switching_over(site):
+def switching_over(site, seconds=TIMEOUT):
     """Runs the command meanwhile."""
-    words = [programs.path("warrenctl"), "-n", site.node.data, "standby", "switchover", "--timeout", str(TIMEOUT)]
+    words = [programs.path("warrenctl"), "-n", site.node.data, "standby", "switchover", "--timeout", str(seconds)]
     with subprocess.Popen(words, stdout=subprocess.DEVNULL) as process:
         try:
             yield process
@@ -66,6 +67,69 @@ class LostLinkTest(LinkTest):
         sites.exchange_roles()
         sites.await_copy()
         self.assertEqual(bodies_of(take(west, "q")), numbers(10))
+
+    def test_a_switchover_waits_for_a_complete_cut(self):
+        sites, link = self.start(3, 1)
+        west, home = sites.west, list(sites.east.values())[-1]
+        home.client().ask("queue.declare", {"queue": "q", "durable": True})
+        publish(sites.east, "q", numbers(10))
+        sites.east.await_votes()
+        sites.pair()
+        link.cut_when(lambda: west.node.api("GET", "/standby")[1]["state"] == "switching_over")
+        with switching_over(west, 4 * TIMEOUT) as switchover:
+            await_that(lambda: link.is_cut, "the request is lost")
+            home.kill()
+            link.heal()
+            await_that(lambda: west.status().get("incomplete_queues"), "the standby has an incomplete cut")
+            home.start()
+            self.assertEqual(switchover.wait(), 0)
+        sites.exchange_roles()
+        self.assertEqual(bodies_of(take(west, "q")), numbers(10))
+
+
+class DeadLetterTest(unittest.TestCase):
+    def switch_over(self, bodies, targets=1, is_slow=True, limits=None):
+        """The messages die as the switchover disconnects their consumer. Returns the new active site."""
+        sites = self.enterContext(Sites())
+        self.old_log = sites.east.node.log
+        client = sites.east.node.client()
+        if limits:
+            sites.east.node.ctl("set_vhost_limits", json.dumps(limits))
+        set_policy(sites.east, "source", {"delivery-limit": 0, "dead-letter-exchange": "amq.topic",
+                                          "dead-letter-routing-key": ".".join("a" * 127)})
+        declare(sites.east, "source", QUORUM)
+        slow = [".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58 for number in range(64)]
+        for target in range(targets):
+            declare(sites.east, f"t{target}")
+            for pattern in slow if is_slow else "#":  # Routing a slow letter takes milliseconds.
+                client.ask("queue.bind", {"queue": f"t{target}", "exchange": "amq.topic", "routing-key": pattern})
+        publish(sites.east, "source", bodies)
+        client.ask("basic.consume", {"queue": "source"})
+        for _ in bodies:
+            self.assertEqual(client.next().name, "basic.deliver")
+        sites.await_copy()
+        with switching_over(sites.west, 4 * TIMEOUT) as switchover:
+            self.assertEqual(switchover.wait(), 0)
+        sites.exchange_roles()
+        return sites.west
+
+    def arrived(self, site):
+        return sum(row["messages"] for row in site.node.rows("list_queues") if row["name"].startswith("t"))
+
+    def test_a_switchover_waits_for_letters_that_have_left_their_queue(self):
+        site = self.switch_over([b"x" * 20_000] * 600)
+        self.assertEqual(len(take(site, "t0")), 600)
+
+    def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
+        site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
+        self.assertIn("dead_letter.at_risk", self.old_log())
+        await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
+
+    def test_letters_keep_their_quota(self):
+        site = self.switch_over([b"x" * 20_000] * 100, targets=20, is_slow=False, limits={"max-stored-bytes": 4_000_000})
+        self.assertLess(self.arrived(site), 1000)
+        site.node.ctl("clear_vhost_limits")
+        await_that(lambda: self.arrived(site) == 2000, "all letters arrive", 2 * TIMEOUT)
 
 
 class KeptQueuesTest(LinkTest):

@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import contextlib
 import select
 import socket
 import time
@@ -60,6 +61,13 @@ class Connection:
 
     def half_close(self):
         self._socket.shutdown(socket.SHUT_WR)
+
+    @contextlib.contextmanager
+    def corked(self):
+        """The frames that are sent meanwhile arrive together."""
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+        yield
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
 
     def close(self):
         self._socket.close()

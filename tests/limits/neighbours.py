@@ -1,0 +1,201 @@
+"""Tests that the messages and dead letters of one virtual host do not harm another one."""
+
+import pathlib
+import re
+import unittest
+
+from tests.harness.amqp.wire import Value
+from tests.harness.waiting import TIMEOUT, await_that
+from tests.harness.warren import Cluster, Node
+
+LARGE = b"x" * 6_000_000
+
+
+def declare(client, name, target, exchange="", exclusive=False):
+    arguments = {"x-dead-letter-exchange": Value("S", exchange), "x-dead-letter-routing-key": Value("S", target)}
+    client.ask("queue.declare", {"queue": name, "durable": not exclusive, "exclusive": exclusive, "arguments": arguments})
+
+
+class FrozenTargetTest(unittest.TestCase):
+    def setUp(self):
+        nodes = self.enterContext(Cluster(settings={"shards": 1}))
+        self.node, far = nodes["a"], nodes["c"]
+        self.client = self.node.client()
+        for number in range(4):
+            far.client().ask("queue.declare", {"queue": f"far{number}", "durable": True})
+            far.client().ask("queue.bind", {"queue": f"far{number}", "exchange": "amq.fanout"})
+        self.client.ask("queue.declare", {"queue": "failed", "durable": True})
+        declare(self.client, "source", "", "amq.fanout")
+        self.node.ctl("set_policy", "p", "^source", '{"message-ttl": 0}')
+        nodes.await_votes()
+        self.addCleanup(far.kill)
+        self.freeze = far.group.freeze
+
+    def reject_behind_a_frozen_target(self, worker):
+        worker.publish_confirmed("work", [b"order"])
+        tag = worker.ask("basic.get", {"queue": "work"}).fields["delivery-tag"]
+        self.freeze()
+        self.client.publish_confirmed("source", [b"x" * 900_000] * 20)
+        worker.say("basic.reject", {"delivery-tag": tag, "requeue": False})
+
+    def test_an_exclusive_queue_keeps_its_last_letter(self):
+        worker = self.node.client()
+        declare(worker, "work", "failed", exclusive=True)
+        self.reject_behind_a_frozen_target(worker)
+        worker.close()
+        await_that(lambda: self.client.take_all("failed"), "the letter arrives")
+
+    def test_a_deleted_queue_keeps_its_last_letter(self):
+        worker = self.node.client()
+        declare(worker, "work", "failed")
+        self.reject_behind_a_frozen_target(worker)
+        worker.ask("queue.delete", {"queue": "work"})
+        await_that(lambda: self.client.take_all("failed"), "the letter arrives")
+
+
+class NeighboursTest(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Node(settings={"shards": 1}, management=True))
+
+    def process(self):
+        return pathlib.Path(f"/proc/{self.node.group.pids()[0]}")
+
+    def used_memory(self):
+        return self.node.api("GET", "/vhost-quotas/%2F")[1][0]["quotas"]["max-memory-bytes"]["used"] or 0
+
+    def peak_bytes(self):
+        return int(re.search(r"VmHWM:\s*(\d+)", (self.process() / "status").read_text())[1]) * 1024
+
+    def test_letters_that_are_slow_to_route_delay_only_their_vhost(self):
+        self.node.ctl("add_vhost", "slow")
+        self.node.ctl("set_permissions", "-p", "slow", self.node.login[0], ".*", ".*", ".*")
+        slow, quiet, worker = self.node.client(vhost="slow"), self.node.client(), self.node.client()
+        declare(slow, "source", ".".join("a" * 127), "amq.topic")
+        for number in range(64):
+            key = ".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58 + ".z"
+            slow.ask("queue.bind", {"queue": "source", "exchange": "amq.topic", "routing-key": key})
+        self.node.ctl("set_policy", "-p", "slow", "p", "", '{"message-ttl": 0}')
+        slow.publish_confirmed("source", [b""] * 20_000 + [b"x" * 5_000_000])  # Routing takes a minute.
+
+        quiet.ask("queue.declare", {"queue": "failed"})
+        declare(worker, "work", "failed", exclusive=True)
+        worker.publish_confirmed("work", [b"order"])
+        tag = worker.ask("basic.get", {"queue": "work"}).fields["delivery-tag"]
+        worker.say("basic.reject", {"delivery-tag": tag, "requeue": False})
+        worker.close()
+
+        await_that(lambda: quiet.take_all("failed"), "the letter arrives", TIMEOUT)
+
+    def start_slow_letters(self, count, body=b"x" * 1000):
+        """Returns a client. The queue `source` then has dead letters for `target`; routing each takes milliseconds."""
+        client, key = self.node.client(), ".".join("a" * 127)
+        declare(client, "source", key, "amq.topic")
+        client.ask("queue.declare", {"queue": "target", "durable": True})
+        for number in range(64):
+            pattern = ".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58
+            client.ask("queue.bind", {"queue": "target", "exchange": "amq.topic", "routing-key": pattern})
+        self.node.ctl("set_policy", "p", "^source", '{"max-length": 0}')
+        client.publish_confirmed("source", [body] * count)
+        return client
+
+    def test_a_queue_is_deleted_before_its_letters_have_left(self):
+        client, consumer = self.start_slow_letters(25_000), self.node.client()
+        consumer.ask("basic.consume", {"queue": "source"})
+        self.assertEqual(client.ask("queue.delete", {"queue": "source"}).name, "queue.delete-ok")
+        self.assertEqual(consumer.next().name, "basic.cancel")
+        self.assertNotIn("dead_letter.lost", self.node.log())
+
+    def test_all_letters_of_a_deleted_queue_arrive(self):
+        client = self.start_slow_letters(400, b"x" * 20_000)
+        client.ask("queue.delete", {"queue": "source"})
+        await_that(lambda: client.ask("queue.declare", {"queue": "target", "passive": True}).fields["message-count"] == 400,
+                   "all letters arrive", 2 * TIMEOUT)
+
+    def test_letters_that_wait_in_the_log_count_as_memory(self):
+        self.start_slow_letters(25_000)
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 100000000}')
+        await_that(lambda: self.used_memory() > 1_000_000, "the letters are charged")
+
+    def test_channels_cannot_keep_deleted_queues_without_limit(self):
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 32000000}')
+        declarer, publishers = self.node.client(), [self.node.client() for _ in range(20)]
+        large = {"queue": "q", "arguments": {"padding": Value("S", "x" * 100_000)}}
+
+        def refusal():
+            return declarer.ask("queue.declare", large).fields.get("reply-text")
+        for publisher in publishers * 20:
+            if why := refusal():
+                break
+            publisher.publish("", "q", b"")
+            publisher.ask("basic.qos", {})
+            declarer.ask("queue.delete", {"queue": "q"})
+        else:
+            await_that(lambda: self.used_memory() > 36_000_000, "the records are charged")
+            why = refusal()
+        self.assertIn("max-memory-bytes", why)
+
+    def test_a_backlog_that_dies_at_once_is_not_read_at_once(self):
+        bodies = [LARGE] * 64
+        client = self.node.client()
+        client.ask("queue.declare", {"queue": "failed", "durable": True})
+        declare(client, "q", "failed")
+        client.publish_confirmed("q", bodies)
+        self.node.restart()  # Empties the caches.
+        before = self.node.group.resident_bytes()
+        (self.process() / "clear_refs").write_text("5")  # Resets the peak.
+
+        self.node.ctl("set_policy", "p", "^q", '{"max-length": 0}')
+
+        client = self.node.client()
+        target = {"queue": "failed", "passive": True}
+        await_that(lambda: client.ask("queue.declare", target).fields["message-count"] == len(bodies),
+                   "all letters arrive", 2 * TIMEOUT)
+        self.assertLess(self.peak_bytes() - before, sum(map(len, bodies)))
+
+    def test_a_queue_does_not_keep_its_last_message_in_memory(self):
+        client, queues = self.node.client(), 80
+        client.ask("confirm.select", {})
+        for number in range(queues):
+            client.ask("queue.declare", {"queue": f"q{number}", "durable": True})
+            client.publish("", f"q{number}", LARGE)
+            self.assertEqual(client.next(TIMEOUT).name, "basic.ack")
+        self.assertLess(self.peak_bytes(), queues * len(LARGE))
+
+    def test_a_message_reaches_many_queues_in_steps(self):
+        client, queues = self.node.client(), 80
+        await_that(lambda: self.node.attempt("set_vhost_limits", '{"max-memory-bytes": 100000000}').returncode == 0,
+                   "the quota is set")
+        for number in range(queues):
+            client.ask("queue.declare", {"queue": f"q{number}", "durable": True})
+            client.ask("queue.bind", {"queue": f"q{number}", "exchange": "amq.fanout"})
+        client.ask("confirm.select", {})
+        client.publish("amq.fanout", "", LARGE)
+        self.assertEqual(client.next(2 * TIMEOUT).name, "basic.ack")
+        self.assertLess(self.peak_bytes(), queues * len(LARGE))
+
+    def test_a_transaction_keeps_only_its_messages_in_memory(self):
+        client, messages, body = self.node.client(), 1500, b"x" * 33_000
+        client.ask("queue.declare", {"queue": "q"})
+        client.ask("tx.select", {})
+        padding = {"exchange": "amq.direct", "type": "direct", "passive": True,
+                   "arguments": {"a": Value("S", "x" * 110_000)}}
+        before = self.node.group.resident_bytes()
+        for _ in range(messages):
+            self.node.group.freeze()  # So one read has all frames.
+            client.publish("", "q", body)
+            client.say("exchange.declare", padding)
+            self.node.group.thaw()
+            self.assertEqual(client.next().name, "exchange.declare-ok")
+        self.assertLess(self.node.group.resident_bytes() - before, 2 * messages * len(body))
+
+    def test_a_commit_that_waits_counts_as_memory(self):
+        client = self.node.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        client.ask("basic.consume", {"queue": "q"})  # So the connection is read while its messages wait.
+        client.ask("tx.select", {})
+        await_that(lambda: self.node.attempt("set_vhost_limits", '{"max-message-rate": 0}').returncode == 0,
+                   "the quota is set")
+        client.publish("", "q", LARGE)
+        client.say("tx.commit", {})
+        self.assertIsNone(client.next(2))
+        await_that(lambda: self.used_memory() >= len(LARGE), "the commit is charged")
