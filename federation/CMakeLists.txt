@@ -3,6 +3,7 @@ warren_library(
   SOURCES
     binding_propagation.cc
     broker_platform.cc
+    destination_room.cc
     exchange_link.cc
     link_channels.cc
     link_json.cc

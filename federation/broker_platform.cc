@@ -110,6 +110,11 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
     });
     return bindings;
   };
+  platform.has_namesake = [broker](const cluster::Queue& queue) {
+    const std::shared_ptr<const broker::Topology> topology = broker->topology();
+    const broker::VhostView* const vhost = topology->FindVhost(queue.vhost);
+    return vhost != nullptr && vhost->FindQueue(queue.name) != nullptr;
+  };
   return platform;
 }
 

@@ -36,6 +36,7 @@ struct QueueLinkData final : FederationLink {
   std::function<std::unique_ptr<QueueDemand>(const cluster::Queue& queue)> observe_demand;
   // Only for moves.
   std::function<std::shared_ptr<MoveTally>()> open_tally;
+  std::function<bool(const cluster::Queue& queue)> has_namesake;  // In the latest catalog.
   // Only if CanDeleteItself(). The exchanges are those that may end with these bindings.
   std::vector<std::shared_ptr<const cluster::Binding>> bindings;
   std::vector<std::shared_ptr<const cluster::Exchange>> auto_delete_sources;

@@ -8,6 +8,7 @@
 
 #include "federation/link_data.h"
 #include "federation/provider.h"
+#include "links/link_runner.h"
 
 namespace warren::federation {
 namespace {
@@ -56,6 +57,7 @@ std::string TimeText(absl::Time time) {
 }
 
 std::string_view StateOf(const links::LinkStatus& status) {
+  if (links::IsLingering(status)) return "stopping";
   switch (status.state) {
     case links::LinkState::kStarting:
       return "starting";

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "base/crc32c.h"
 #include "base/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/parameters/json_text.h"
@@ -122,6 +123,26 @@ void MoveTally::ForgetDeclaration() {
   const absl::MutexLock lock(&ledger_->mutex_);
   if (--record_.declared[name_] == 0) record_.declared.erase(name_);
   record_.has_news = true;
+}
+
+void MoveTally::UseCopiedLimits(base::MonotonicTime now, queue::QueueConfig* config) {
+  const absl::MutexLock lock(&ledger_->mutex_);
+  if (now >= record_.next_read_of_limits) {
+    record_.next_read_of_limits = now + kRecordInterval;
+    const boost::json::value stored = cluster::ParseStoredJson(ledger_->store_.read(
+        absl::StrCat("warren-migration-moved-limits-", absl::Hex(base::Crc32c(record_.vhost)))));
+    const boost::json::object* const fields = stored.if_object();
+    record_.copied_lengths = ParseCounts(fields ? fields->if_contains("max-length") : nullptr);
+    record_.copied_bytes = ParseCounts(fields ? fields->if_contains("max-length-bytes") : nullptr);
+  }
+  const auto use = [&](const MoveLedger::Counts& copied, std::optional<uint64_t>* limit) {
+    const auto found = copied.find(name_);
+    if (found == copied.end() || found->second >= limit->value_or(UINT64_MAX)) return;
+    *limit = found->second;
+    config->overflow = queue::Overflow::kDropHead;
+  };
+  use(record_.copied_lengths, &config->max_length);
+  use(record_.copied_bytes, &config->max_length_bytes);
 }
 
 uint64_t MoveTally::CountLinks() const {

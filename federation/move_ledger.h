@@ -53,6 +53,9 @@ class MoveLedger : public std::enable_shared_from_this<MoveLedger> {
     bool has_news = false;
     bool is_writing = false;
     base::MonotonicTime next_write;
+    Counts copied_lengths;  // From the record of `migrate back`.
+    Counts copied_bytes;
+    base::MonotonicTime next_read_of_limits;
   };
 
   std::string NameOf(const std::string& vhost) const;
@@ -82,6 +85,8 @@ class MoveTally {
   void AddDeclaration();
   // Takes this tally's declaration back. Call if the queue ends in order in both clusters.
   void ForgetDeclaration();
+  // Lowers the limits to those at which RabbitMQ drops messages, as far as `migrate back` knew.
+  void UseCopiedLimits(base::MonotonicTime now, queue::QueueConfig* config);
   uint64_t CountLinks() const;  // Of this vhost on this node.
 
  private:

@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <string_view>
 
+#include "absl/strings/str_cat.h"
+
 #include "amqp/properties.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/migration.h"
+#include "links/link_runner.h"
 
 namespace warren::federation {
 namespace {
@@ -19,10 +22,23 @@ constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
 // cluster.
 constexpr absl::Duration kSharedLookInterval = absl::Milliseconds(4);
 constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
+// A link that stops relies on a count of the source's messages for so long.
+constexpr absl::Duration kCountAgeMax = absl::Seconds(1);
+// It waits so long for a cluster that does not tell whether its queue still exists.
+constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
 // A message is acknowledged only when the destination has it on disk, so the rate is at most the
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
 // messages would be taken from the other consumers of the source.
 constexpr uint16_t kDrainPrefetch = 16'000;
+// A link starts on another node at most so long after it was told to stop, if all nodes answer.
+constexpr int kHandoverSecondsMax = 10;
+
+// Such a queue could drop messages between two polls. With a single active consumer, the hold
+// would be the active one.
+bool NeedsConsumer(const queue::QueueConfig& config) {
+  return (config.max_length || config.max_length_bytes || config.message_ttl) &&
+         !config.single_active_consumer;
+}
 
 }  // namespace
 
@@ -38,6 +54,7 @@ void MoveLink::Begin(links::LinkRun* run) {
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
+  room_commands_.emplace(run, links::End::kDestination);
   remote_queue_.emplace(run, &*remote_, data_);
   remote_queue_->Find([this](bool exists) {
     tally_ = data_->open_tally();
@@ -69,13 +86,17 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   if (queue.auto_delete && !holds_by_consuming_) {
     using When = QueueHold::When;
     hold_.emplace(run_, source_queue(), upstream().consumer_tag,
-                  remote_queue_->has_declared() ? When::kAlways : When::kConsumed);
+                  remote_queue_->has_declared() ? When::kAlways : When::kConsumed, [this] {
+                    return transfer_->source().is_consuming() || transfer_->source().is_changing();
+                  });
   }
   if (is_inbound()) local_demand_ = data_->observe_demand(queue);
   links::Transfer::Options options;
   options.source.consumer.queue = source_queue();
   options.source.consumer.consumer_tag = upstream().consumer_tag;
-  options.source.consumer.arguments = {{"x-priority", int64_t{-1}}};
+  // A consumer with a higher priority would take the active place from the link.
+  if (!queue.config.single_active_consumer || holds_by_consuming_)
+    options.source.consumer.arguments = {{"x-priority", int64_t{-1}}};
   options.source.uses_get = queue.auto_delete;
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
@@ -83,6 +104,8 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   options.is_wanted = false;
   options.on_accepted = [this] {
     tally_->Add();
+    room_.OnAccepted();
+    if (WaitsForRoom()) MeasureRoom();
     if (!std::exchange(has_moved_, true)) run_->WakeAt(run_->Now() + kBusyLookInterval);
   };
   transfer_ = std::make_unique<links::Transfer>(
@@ -95,17 +118,22 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
 std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Events events) {
   links::Forwarder::Options options;
   options.is_move = true;
+  options.pace = [this](size_t unconfirmed) {
+    return room_.PaceFor(destination_config_, unconfirmed);
+  };
   if (!is_inbound()) {
     // The forwarder would declare a missing queue without its bindings. The next run adds them.
     options.queue.emplace(upstream().object).passive = true;
     options.own_exchange = return_exchange_;
-    events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
-      absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
-    };
   }
+  events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
+    room_commands_->Reset();
+    !is_inbound() && absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
+  };
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
                            amqp::client::Message* message) {
     Prepare(delivery, message);
+    room_.OnPublished(delivery.body.size());
     return true;
   };
   return std::make_unique<links::Forwarder>(run_, std::move(options), std::move(events));
@@ -123,7 +151,12 @@ void MoveLink::OnWake() {
   const base::MonotonicTime now = run_->Now();
   if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
   tally_->Refresh(now);
-  if (is_stopping_) return TakeRest();
+  FollowLimits();
+  if (stopping_since_) {
+    MeasureRoom();
+    return awaits_successor_ ? AwaitSuccessor() : TakeRest();
+  }
+  MeasureTraffic();
   if (hold_) hold_->Tick();
   if (!remote_->is_busy()) remote_queue_->Bind(data_, [] {});
   const bool is_recorded = tally_->is_recorded();
@@ -133,14 +166,86 @@ void MoveLink::OnWake() {
                             is_source_unused_ && has_local_consumers_;
   const bool must_take =
       upstream().drains || holds_by_consuming_ || would_expire || (hold_ && hold_->is_last());
-  is_pulling_ = is_recorded && (must_take || LookForDemand());
+  const bool is_wanted = is_recorded && (must_take || LookForDemand());
+  const bool knows_backlog = is_wanted && (must_take || is_pulling_ || MeasureBacklog());
+  // Even a paced backlog would overflow the destination when a consumer returns its messages.
+  leaves_backlog_ = is_wanted && !must_take && !is_pulling_ &&
+                    backlog_ > destination_config_.max_length.value_or(UINT64_MAX);
+  is_pulling_ = knows_backlog && !leaves_backlog_;
+  MeasureRoom();
   transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
                                            : upstream().prefetch);
+  transfer_->SetQueueKept(hold_ && hold_->is_last() && NeedsConsumer(data_->queue->config));
   transfer_->SetWanted(is_pulling_);
   // `migrate start` relies on this: the queue of a running link is safe.
   const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
   if (is_ready && !std::exchange(is_reported_, true)) run_->SetRunning();
   run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
+}
+
+// A link that must empty its source lets the destination drop. `finish` compares the limits first.
+void MoveLink::FollowLimits() {
+  destination_config_ = data_->queue->config;
+  const bool must_empty = upstream().drains || (stopping_since_ && MustTakeRest());
+  if (!is_inbound() && !must_empty) tally_->UseCopiedLimits(run_->Now(), &destination_config_);
+  if (must_empty && destination_config_.overflow == queue::Overflow::kDropHead)
+    destination_config_.max_length = destination_config_.max_length_bytes = std::nullopt;
+}
+
+// Returns false until the link knows whether the source has more than the destination would keep.
+bool MoveLink::MeasureBacklog() {
+  const queue::QueueConfig& config = destination_config_;
+  if (config.overflow != queue::Overflow::kDropHead ||
+      (!config.max_length && !config.max_length_bytes)) {
+    backlog_ = 0;
+    return true;
+  }
+  const bool is_known = backlog_measured_at_ && run_->Now() - *backlog_measured_at_ < kCountAgeMax;
+  if (is_known || source_commands().is_busy()) return is_known;
+  source_commands().FindQueue(source_queue(), [this](const auto& queue) {
+    // The consumer reports a missing queue.
+    if (!queue.ok() && !absl::IsNotFound(queue.status())) return;
+    backlog_ = queue.ok() ? queue->messages : 0;
+    accepted_after_backlog_ = room_.accepted() + backlog_;
+    backlog_measured_at_ = run_->Now();
+    run_->WakeAt(run_->Now());
+  });
+  return false;
+}
+
+bool MoveLink::WaitsForRoom() const {
+  return room_.PaceFor(destination_config_, 0) == links::Forwarder::Pace::kWait;
+}
+
+// Other publishers can fill the queue while the link is idle.
+void MoveLink::MeasureRoom() {
+  const bool is_idle = !is_pulling_ && transfer_->source().IsIdle();
+  if (is_idle || !DestinationRoom::NeedsLength(destination_config_)) return room_.ForgetLength();
+  if (room_commands_->is_busy()) return;
+  room_commands_->FindQueue(data_->object, [this, before = room_.accepted()](const auto& queue) {
+    // The next publish reports a missing queue.
+    if (!queue.ok() && !absl::IsNotFound(queue.status())) return;
+    const bool has_waited = !room_.has_length() || WaitsForRoom();
+    const uint64_t length = queue.ok() ? queue->messages : 0;
+    const bool is_current = before == room_.accepted();
+    room_.OnLength(length, before);
+    if (length == 0 && is_current && !transfer_->AwaitsAnswers()) room_.OnEmpty();
+    if (has_waited && (!WaitsForRoom() || !is_current)) run_->WakeAt(run_->Now());
+  });
+}
+
+std::string MoveLink::Problem() const {
+  if (hold_ && !hold_->Problem().empty()) return hold_->Problem();
+  if (leaves_backlog_) {
+    return absl::StrCat("the backlog of '", data_->object,
+                        "' stays, because it exceeds the max-length of ",
+                        destination_config_.max_length.value_or(0),
+                        is_inbound() ? " here: raise that limit"
+                                     : " in RabbitMQ: repeat migrate back to copy the policies");
+  }
+  const bool waits =
+      transfer_ != nullptr && !transfer_->source().IsIdle() && room_.has_length() && WaitsForRoom();
+  return waits ? absl::StrCat("waits for room in the queue '", data_->object, "'") : "";
 }
 
 // The source does not see the consumers that have moved. Declaring a classic queue renews it. Only
@@ -166,43 +271,144 @@ void MoveLink::PreventExpiry() {
 }
 
 // RabbitMQ deletes the queue with a hold that is its last consumer. So a link that is paused,
-// reversed or handed to another node first moves the messages that are there now.
+// reversed, deleted or handed to another node goes on until the queue is empty, or has another
+// consumer, such as the hold of the link's successor. Only the end of the queue here makes it give
+// up, because the messages would have ended with it.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
-  if (!hold_ || !hold_->can_delete()) return done();
+  awaits_successor_ = !MustTakeRest() && run_->Now() < needs_successor_until_;
+  if (!MustTakeRest() && !awaits_successor_) return done();
   may_stop_ = std::move(done);
-  if (std::exchange(is_stopping_, true)) return;
-  if (!local_->is_busy()) {
-    local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-      has_ended_here_ = absl::IsNotFound(queue.status());
-    });
-  }
+  stopping_since_ = run_->Now();
+  if (awaits_successor_) return AwaitSuccessor();
+  transfer_->SetQueueKept(false);
   TakeRest();
 }
 
+// Even an empty queue must stay while its consumer is here: its bindings end with it, and its
+// publishers would not notice. `finish` drains only when RabbitMQ has no clients. A reversed link
+// would take the hold for a consumer and move messages in a circle, so `back` refuses instead.
+bool MoveLink::OnSuccessor(const links::LinkData* successor) {
+  const auto* const next = dynamic_cast<const QueueLinkData*>(successor);
+  may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
+                         !next->upstream.drains && !upstream().drains;
+  if (!awaits_successor_) return may_have_publishers_ && is_consumed_here_ == true;
+  if (!may_have_publishers_ || next->upstream.is_paused) needs_successor_until_ = {};
+  return may_have_publishers_ && consumers_at_stop_;
+}
+
+// Notes whether the source would drop messages while no node runs the link.
+void MoveLink::MeasureTraffic() {
+  const Traffic now{run_->Now(), room_.accepted(), room_.published_bytes()};
+  if (traffic_.messages < accepted_after_backlog_) traffic_ = now;  // A backlog is no traffic.
+  const queue::QueueConfig& config = data_->queue->config;
+  const uint64_t messages = (now.messages - traffic_.messages) * kHandoverSecondsMax;
+  const uint64_t bytes = (now.bytes - traffic_.bytes) * kHandoverSecondsMax;
+  const bool overflows = config.overflow == queue::Overflow::kDropHead &&
+                         (messages > config.max_length.value_or(UINT64_MAX) ||
+                          bytes > config.max_length_bytes.value_or(UINT64_MAX));
+  const bool expires = messages > 0 && config.message_ttl.value_or(UINT64_MAX) <
+                                           kHandoverSecondsMax * queue::kSecond;
+  if ((overflows || expires) && !upstream().drains && !config.single_active_consumer)
+    needs_successor_until_ = now.at + absl::Seconds(kHandoverSecondsMax);
+  if (now.at - traffic_.at >= absl::Seconds(1)) traffic_ = now;
+}
+
+// Such a link goes on until the source has one more consumer. For a moment both links move
+// messages, which can change their order, so the links of other queues pause instead. So do those
+// with a single active consumer, whose order matters most.
+void MoveLink::AwaitSuccessor() {
+  if (may_stop_ == nullptr) return;
+  if (run_->Now() >= needs_successor_until_) return std::exchange(may_stop_, nullptr)();
+  run_->WakeAt(run_->Now() + kBusyLookInterval);
+  transfer_->SetWanted(LookForDemand() && !leaves_backlog_);
+  if (source_commands().is_busy() || transfer_->source().is_changing()) return;
+  const bool consumes = transfer_->source().is_consuming();
+  source_commands().FindQueue(source_queue(), [this, consumes](const auto& queue) {
+    if (transfer_->source().is_changing() || transfer_->source().is_consuming() != consumes) return;
+    const uint32_t others =
+        queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
+    if (!consumers_at_stop_) consumers_at_stop_ = others;
+    if (!queue.ok() || others > consumers_at_stop_) needs_successor_until_ = {};
+  });
+}
+
 void MoveLink::TakeRest() {
+  if (may_stop_ == nullptr) return;
+  const base::MonotonicTime now = run_->Now();
   const links::SourceConsumer& source = transfer_->source();
   const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
-  transfer_->SetWanted(taken_at_end_ && !has_all);
-  if (has_all && source.IsIdle() && !local_->is_busy()) {
-    if (has_ended_here_) tally_->ForgetDeclaration();  // A temporary queue of an application.
+  const bool has_moved_all = has_all && source.IsIdle();
+  const bool is_empty = has_moved_all && now - counted_at_ <= kCountAgeMax;
+  const bool is_safe = !hold_->can_delete() || (is_empty && !MustKeepEmptyQueue());
+  const bool has_waited = now - *stopping_since_ > kLocalLookTimeout;
+  if (is_safe ? !local_->is_busy() || has_waited : has_ended_here_ && has_waited) {
+    // A temporary queue of an application.
+    if (is_safe && has_ended_here_) tally_->ForgetDeclaration();
     return std::exchange(may_stop_, nullptr)();
   }
-  run_->WakeAt(run_->Now() + kBusyLookInterval);
-  if (has_all || remote_->is_busy()) return;
-  remote_->FindQueue(source_queue(), [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-    if (!queue.ok()) return run_->Fail(queue.status());
-    if (queue->messages == 0 || queue->consumers > 1) {
-      taken_at_end_ = 0;
-    } else if (!taken_at_end_) {
-      // The answers to basic.get that are on their way are in neither count.
-      taken_at_end_ =
-          transfer_->source().taken() + transfer_->source().options().prefetch + queue->messages;
-    }
+  if (has_moved_all && !is_safe) taken_at_end_.reset();  // More may have arrived.
+  transfer_->SetWanted(!is_safe && taken_at_end_ && !has_all);
+  run_->WakeAt(now + kBusyLookInterval);
+  if (hold_->can_delete()) CountRest();
+}
+
+// The other consumer can be the hold of a run that stops too. The earlier run has waited for it,
+// and leaves first. The later one sees it from the start, so it waits longer, and is then alone.
+bool MoveLink::ShouldRelease(bool has_others) {
+  constexpr absl::Duration kWait = absl::Seconds(1);
+  const base::MonotonicTime now = run_->Now();
+  if (!has_others) {
+    was_alone_ = true;
+    release_at_.reset();
+  } else if (!release_at_) {
+    release_at_ = now + (was_alone_ ? kWait : 2 * kWait);
+  }
+  return release_at_ && now >= *release_at_;
+}
+
+void MoveLink::CountRest() {
+  if (!local_->is_busy() && run_->Now() >= next_local_look_) {
+    next_local_look_ = run_->Now() + kRenewalInterval;
+    local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
+      // A queue whose node is down is not found either.
+      has_ended_here_ = absl::IsNotFound(queue.status()) && !data_->has_namesake(*data_->queue);
+      if (queue.ok() || has_ended_here_) is_consumed_here_ = queue.ok() && queue->consumers > 0;
+    });
+  }
+  hold_->Tick();
+  hold_->Look([this](const QueueHold::Count& count) {
+    if (ShouldRelease(count.has_others)) return hold_->Release();
+    if (count.has_others) return;  // The messages stay for that consumer.
+    if (taken_at_end_ && count.messages > 0) return;
+    // The answers to basic.get that are on their way are in neither count.
+    const links::SourceConsumer& source = transfer_->source();
+    taken_at_end_ =
+        count.messages == 0 ? 0 : source.taken() + source.options().prefetch + count.messages;
+    counted_at_ = run_->Now();
   });
+}
+
+boost::json::object MoveLink::Describe() const {
+  if (may_stop_ != nullptr && awaits_successor_) {
+    return {{"is_pulling", true},
+            {links::kWhyLingering,
+             absl::StrCat("waits some seconds for the next link, because the queue '",
+                          source_queue(), "' would drop messages meanwhile")}};
+  }
+  if (may_stop_ == nullptr || !MustTakeRest()) return {{"is_pulling", is_pulling_}};
+  const std::string why = absl::StrCat(
+      "has not stopped yet, because RabbitMQ would delete the auto-delete queue '", source_queue(),
+      MustKeepEmptyQueue() && is_consumed_here_.has_value()
+          ? "', which has a consumer here. It ends when another link or a consumer there keeps the "
+            "queue"
+          : "' with its messages. If they do not move, make room here, start a consumer there, or "
+            "delete the queue there");
+  return {{"is_pulling", true}, {links::kWhyLingering, why}};
 }
 
 // Returns the latest answer of the destination, and requests the next one.
 bool MoveLink::LookForDemand() {
+  if (is_inbound() && data_->queue->config.single_active_consumer) return LookForLocalConsumers();
   if (is_inbound()) {
     const bool has_demand = local_demand_->latest();
     local_demand_->Refresh();
@@ -213,7 +419,9 @@ bool MoveLink::LookForDemand() {
     const bool is_consumed = queue.ok() && queue->consumers > 0;
     const bool must_keep = is_consumed && data_->queue->config.expires.has_value();
     if (must_keep) PreventExpiry();
-    has_remote_demand_ = (is_consumed && queue->messages == 0) || (must_keep && is_source_unused_);
+    if (data_->queue->config.single_active_consumer) NoteConsumers(queue);
+    has_remote_demand_ =
+        needs_place_ || (is_consumed && queue->messages == 0) || (must_keep && is_source_unused_);
     if (absl::IsNotFound(queue.status())) return run_->Fail(queue.status());  // See Begin().
     if (!queue.ok()) {
       next_remote_look_ = run_->Now() + kFailedLookInterval;
@@ -222,6 +430,19 @@ bool MoveLink::LookForDemand() {
     }
   });
   return has_remote_demand_;
+}
+
+bool MoveLink::LookForLocalConsumers() {
+  if (!local_->is_busy())
+    local_->FindQueue(data_->object, [this](const auto& queue) { NoteConsumers(queue); });
+  return needs_place_ && (!hold_ || hold_->is_unused());  // basic.get ignores the active consumer.
+}
+
+// The link keeps its place while the destination has messages, also while their consumer restarts.
+// Otherwise a consumer of the source would overtake them.
+void MoveLink::NoteConsumers(const absl::StatusOr<amqp::client::Reply>& destination) {
+  if (!destination.ok()) return;
+  needs_place_ = destination->consumers > 0 || (needs_place_ && destination->messages > 0);
 }
 
 void MoveLink::Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message) {

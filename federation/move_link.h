@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/callback.h"
+#include "federation/destination_room.h"
 #include "federation/link_data.h"
 #include "federation/queue_hold.h"
 #include "federation/remote_queue.h"
@@ -26,19 +27,23 @@ namespace warren::federation {
 //                only its key, and goes through a fanout exchange with no other binding.
 //
 // Unless it drains, the link takes messages only while consumers of the destination wait for them.
-// Other consumers of the source are served first.
+// Other consumers of the source are served first. With a single active consumer, the link instead
+// takes one place in the source's line for all consumers of the destination.
 class MoveLink final : public links::LinkLogic {
  public:
   explicit MoveLink(std::shared_ptr<const QueueLinkData> data)
-      : data_(std::move(data)), return_exchange_(ReturnExchangeOf(data_->object)) {}
+      : data_(std::move(data)),
+        return_exchange_(ReturnExchangeOf(data_->object)),
+        destination_config_(data_->queue->config) {}
 
   void Begin(links::LinkRun* run) override;
   links::Transfer* transfer() override { return transfer_.get(); }
   void OnWake() override;
   void OnData(std::shared_ptr<const links::LinkData> data) override;
   void BeforeStop(base::Callback<void()> done) override;
-  std::string Problem() const override { return hold_ ? hold_->Problem() : ""; }
-  boost::json::object Describe() const override { return {{"is_pulling", is_pulling_}}; }
+  bool OnSuccessor(const links::LinkData* successor) override;
+  std::string Problem() const override;
+  boost::json::object Describe() const override;
 
  private:
   const Upstream& upstream() const { return data_->upstream; }
@@ -51,8 +56,21 @@ class MoveLink final : public links::LinkLogic {
   void StartTransfer(std::shared_ptr<amqp::client::Channel> channel);
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
   void TakeRest();
+  bool ShouldRelease(bool has_others);
+  void CountRest();
+  bool MustKeepEmptyQueue() const { return may_have_publishers_ && is_consumed_here_ != false; }
+  void MeasureRoom();
+  bool MeasureBacklog();
+  bool WaitsForRoom() const;
+  void FollowLimits();
+  void MeasureTraffic();
+  void AwaitSuccessor();
+  bool MustTakeRest() const { return hold_ && hold_->can_delete(); }
+  links::CommandChannel& source_commands() { return is_inbound() ? *remote_ : *local_; }
   void PreventExpiry();
   bool LookForDemand();
+  bool LookForLocalConsumers();
+  void NoteConsumers(const absl::StatusOr<amqp::client::Reply>& destination);
   void Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
 
   std::shared_ptr<const QueueLinkData> data_;
@@ -66,6 +84,13 @@ class MoveLink final : public links::LinkLogic {
   std::unique_ptr<links::Transfer> transfer_;
   bool is_reported_ = false;  // As running.
 
+  queue::QueueConfig destination_config_;  // For RabbitMQ, as of the last `migrate back`.
+  DestinationRoom room_;
+  uint64_t backlog_ = 0;  // The ready messages of the source.
+  std::optional<base::MonotonicTime> backlog_measured_at_;
+  uint64_t accepted_after_backlog_ = 0;  // The value of room_.accepted() when these have moved.
+  std::optional<links::CommandChannel> room_commands_;
+
   // See PreventExpiry().
   std::optional<links::CommandChannel> local_;
   base::MonotonicTime next_renewal_;
@@ -74,15 +99,35 @@ class MoveLink final : public links::LinkLogic {
 
   std::unique_ptr<QueueDemand> local_demand_;
   bool has_remote_demand_ = false;
+  bool needs_place_ = false;  // In the line of a single active consumer.
   base::MonotonicTime next_remote_look_;
   bool is_pulling_ = false;
+  bool leaves_backlog_ = false;
   bool has_moved_ = false;  // Since the last OnWake().
   base::MonotonicTime busy_until_;
-  base::Callback<void()> may_stop_;
-  bool is_stopping_ = false;
-  bool has_ended_here_ = false;           // While it stops: the queue of this cluster was deleted.
-  std::optional<uint64_t> taken_at_end_;  // While it stops: when it has taken enough.
   std::string properties_;  // Of the message that is being forwarded, if they were changed.
+
+  // See AwaitSuccessor().
+  struct Traffic {  // The totals at the beginning of an interval.
+    base::MonotonicTime at{};
+    uint64_t messages = 0;
+    uint64_t bytes = 0;
+  } traffic_;
+  base::MonotonicTime needs_successor_until_;
+  bool awaits_successor_ = false;
+  std::optional<uint32_t> consumers_at_stop_;
+
+  // See BeforeStop().
+  base::Callback<void()> may_stop_;
+  std::optional<base::MonotonicTime> stopping_since_;
+  base::MonotonicTime next_local_look_;
+  bool has_ended_here_ = false;           // The queue of this cluster was deleted.
+  std::optional<uint64_t> taken_at_end_;  // When it has taken the messages that it has counted.
+  base::MonotonicTime counted_at_;
+  bool may_have_publishers_ = false;  // At the source, during a migration that goes on.
+  std::optional<bool> is_consumed_here_;
+  bool was_alone_ = false;  // As a consumer of the source.
+  std::optional<base::MonotonicTime> release_at_;
 };
 
 }  // namespace warren::federation

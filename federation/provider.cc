@@ -64,8 +64,7 @@ bool IsSame(const FederationLink& a, const FederationLink& b) {
     const auto& one = static_cast<const QueueLinkData&>(a);
     const auto& other = static_cast<const QueueLinkData&>(b);
     return one.queue->members == other.queue->members && one.bindings == other.bindings &&
-           a.upstream.drains == b.upstream.drains &&
-           one.queue->config.expires == other.queue->config.expires;
+           a.upstream.drains == b.upstream.drains && one.queue->config == other.queue->config;
   }
   return static_cast<const ExchangeLinkData&>(a).bindings ==
          static_cast<const ExchangeLinkData&>(b).bindings;
@@ -163,6 +162,7 @@ void FederationProvider::ListQueue(const std::shared_ptr<const cluster::Queue>& 
       link.open_tally = [ledger = platform_.ledger, queue, move = upstream.move] {
         return ledger->Open(queue->vhost, queue->name, move);
       };
+      link.has_namesake = platform_.has_namesake;
       if (CanDeleteItself(*queue) && platform_.find_queue_bindings)  // Not needed for a mere list.
         link.bindings = platform_.find_queue_bindings(*queue);
       link.auto_delete_sources = AutoDeleteSourcesOf(*listing->vhost, link.bindings);

@@ -32,6 +32,8 @@ class FederationProvider final : public links::LinkProvider {
     // Only needed for moves. The function returns the bindings to a queue, and may block.
     std::shared_ptr<MoveLedger> ledger{};
     std::function<Bindings(const cluster::Queue& queue)> find_queue_bindings{};
+    // Returns whether the catalog has a queue with the same name. Called on the links' thread.
+    std::function<bool(const cluster::Queue& queue)> has_namesake{};
   };
   explicit FederationProvider(Platform platform) : platform_(std::move(platform)) {}
 

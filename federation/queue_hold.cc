@@ -15,29 +15,61 @@ constexpr absl::Duration kSlowAttachment = absl::Seconds(30);
 
 }  // namespace
 
-QueueHold::QueueHold(links::LinkRun* run, std::string queue, std::string consumer_tag, When when)
+QueueHold::QueueHold(links::LinkRun* run, std::string queue, std::string consumer_tag, When when,
+                     std::function<bool()> link_consumes)
     : run_(run),
       queue_(std::move(queue)),
       consumer_tag_(std::move(consumer_tag)),
       when_(when),
+      link_consumes_(std::move(link_consumes)),
       is_warren_(run->Supports(links::End::kSource, broker::kLinksCapability)),
-      commands_(run, links::End::kSource) {}
+      commands_(run, links::End::kSource),
+      spare_commands_(run, links::End::kRefusedQueue) {}
 
 void QueueHold::Tick() {
-  if (commands_.is_busy() || run_->Now() < next_look_) return;
-  next_look_ = run_->Now() + kLookInterval;
+  if (run_->Now() < next_look_) return;
   if (is_warren_) {  // It never deletes a queue because a link has ended.
+    next_look_ = run_->Now() + kLookInterval;
     if (channel_ == nullptr) Attach();
     return;
   }
-  commands_.FindQueue(queue_, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-    if (!queue.ok()) return run_->Fail(queue.status());
-    is_last_ = channel_ != nullptr && queue->consumers <= 1;
-    const bool is_needed = queue->consumers > 0 || when_ == When::kAlways;
+  const bool has_asked = Look([this](const Count& count) {
+    is_last_ = channel_ != nullptr && count.consumers <= 1;
+    is_unused_ = count.consumers == 0;
+    const bool is_needed = count.consumers > 0 || when_ == When::kAlways;
     if (channel_ == nullptr ? is_needed : run_->Now() >= renew_at_) return Attach();
     is_settled_ = true;
     error_.clear();
   });
+  if (has_asked) next_look_ = run_->Now() + kLookInterval;
+}
+
+bool QueueHold::Look(base::Callback<void(const Count&)> counted) {
+  links::CommandChannel& commands = commands_.is_busy() ? spare_commands_ : commands_;
+  if (!commands_.is_busy()) {
+    asked_at_ = run_->Now();
+  } else if (commands.is_busy() || channel_ == nullptr || run_->Now() < asked_at_ + kLookInterval) {
+    return false;
+  }
+  auto answered = [this, look = ++looks_, was_doubled = is_doubled_, renew_at = renew_at_,
+                   consumed = link_consumes_(), counted = std::move(counted)](
+                      const absl::StatusOr<amqp::client::Reply>& queue) mutable {
+    if (!queue.ok()) return run_->Fail(queue.status());
+    if (look < answered_look_) return;
+    answered_look_ = look;
+    const uint32_t own = was_doubled || is_doubled_ || renew_at != renew_at_ ? 2 : 1;
+    const bool has_link = queue->consumers > 1 && (consumed || link_consumes_());
+    const uint32_t consumers = queue->consumers - (has_link ? 1 : 0);
+    counted(
+        Count{.messages = queue->messages, .consumers = consumers, .has_others = consumers > own});
+  };
+  commands.FindQueue(queue_, std::move(answered));
+  return true;
+}
+
+void QueueHold::Release() {
+  answered_look_ = ++looks_;
+  if (channel_ != nullptr) std::exchange(channel_, nullptr)->Close(nullptr);
 }
 
 // A call that fails closes the channel, so OnClosed() handles all errors.
@@ -80,6 +112,7 @@ void QueueHold::Consume() {
     consumer.arguments.Set(broker::kLinkArgument, absl::StrCat(run_->identity(), " hold"));
     consumer.arguments.Set(broker::kLinkIdleArgument, true);
   }
+  is_doubled_ = channel_ != nullptr;
   next_->Consume(
       consumer, [](const amqp::client::DeliveryView&) {},
       [this](const absl::StatusOr<amqp::client::Reply>& reply) {
@@ -90,13 +123,15 @@ void QueueHold::Consume() {
         renew_at_ = run_->Now() + kRenewInterval;
         is_settled_ = true;
         error_.clear();
-        if (replaced != nullptr) replaced->Close(nullptr);
+        is_doubled_ = replaced != nullptr;
+        if (replaced != nullptr) replaced->Close([this](const auto&) { is_doubled_ = false; });
       });
 }
 
 void QueueHold::OnClosed(const Channel* channel, const absl::Status& why) {
   if (channel == next_.get()) {
     next_ = nullptr;
+    is_doubled_ = false;
     attaching_since_.reset();
   } else if (channel == channel_.get()) {
     channel_ = nullptr;

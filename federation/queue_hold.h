@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "amqp/client/channel.h"
+#include "base/callback.h"
 #include "base/monotonic_time.h"
 #include "links/command_channel.h"
 #include "links/link_logic.h"
@@ -27,15 +29,28 @@ namespace warren::federation {
 class QueueHold {
  public:
   enum class When : uint8_t { kConsumed, kAlways };
-  QueueHold(links::LinkRun* run, std::string queue, std::string consumer_tag, When when);
+  // `link_consumes` returns whether the source may count another consumer of the same link.
+  QueueHold(links::LinkRun* run, std::string queue, std::string consumer_tag, When when,
+            std::function<bool()> link_consumes);
 
   void Tick();  // Call at least once a second.
   // Returns false until the queue is held, is known to need no hold, or Problem() has a text.
   bool IsSettled() const { return is_settled_ || !Problem().empty(); }
   bool is_last() const { return is_last_; }
+  bool is_unused() const { return is_unused_; }  // The queue is known to have no consumer at all.
   // Returns true if the source deletes the queue when the hold ends as its last consumer.
   bool can_delete() const { return !is_warren_ && channel_ != nullptr; }
   std::string Problem() const;
+
+  struct Count {
+    uint64_t messages = 0;    // That are ready.
+    uint32_t consumers = 0;   // Without the one that takes the link's messages.
+    bool has_others = false;  // Not all of these consumers can belong to this hold.
+  };
+  // Asks the source. Returns false if an earlier look is in the way. `counted` is not called if a
+  // later look is answered first, or if the link fails.
+  bool Look(base::Callback<void(const Count&)> counted);
+  void Release();  // Do not call Tick() afterwards.
 
  private:
   using Channel = amqp::client::Channel;
@@ -48,15 +63,23 @@ class QueueHold {
   const std::string queue_;
   const std::string consumer_tag_;
   const When when_;
+  const std::function<bool()> link_consumes_;
   const bool is_warren_;
   links::CommandChannel commands_;
+  // On the hold's connection. A link whose destination is full may not read the other one.
+  links::CommandChannel spare_commands_;
+  base::MonotonicTime asked_at_;  // With commands_.
+  uint64_t looks_ = 0;
+  uint64_t answered_look_ = 0;
   std::shared_ptr<Channel> channel_;  // Has the consumer.
   std::shared_ptr<Channel> next_;     // Is being set up.
   std::optional<base::MonotonicTime> attaching_since_;
   base::MonotonicTime next_look_;
   base::MonotonicTime renew_at_;
+  bool is_doubled_ = false;  // The source may count a consumer and its replacement.
   bool is_settled_ = false;
   bool is_last_ = false;
+  bool is_unused_ = false;
   std::string error_;
 };
 

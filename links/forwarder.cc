@@ -142,6 +142,10 @@ void Forwarder::DropChannel() {
 // A broker with an alarm does not read. Without confirms, its messages would count as settled.
 bool Forwarder::MayPublish() const {
   if (channel_ == nullptr || is_stopped_ || run_->IsBlocked(options_.end)) return false;
+  const Pace pace = GetPace();
+  if (pace == Pace::kWait) return false;
+  if (pace == Pace::kOneAtATime || (pace == Pace::kUntilRefused && nacked_unsettled_ > 0))
+    return unanswered_ == 0 && nacked_.empty();
   return unanswered_ == 0 || (is_proven_ && !is_alone_);
 }
 
@@ -162,6 +166,10 @@ void Forwarder::Send(HeldMessage message) {
 }
 
 void Forwarder::Tick() {
+  if (GetPace() != Pace::kUnordered) {
+    if (unanswered_ > 0) return Watch();  // These may be refused too.
+    unsent_.swap(nacked_);                // The refused ones are older.
+  }
   for (HeldMessage& message : std::exchange(nacked_, {})) unsent_.push_back(std::move(message));
   PublishUnsent();
   Watch();

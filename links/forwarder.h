@@ -35,6 +35,12 @@ class Forwarder final : public MessageSink {
   // the next call. Returns false to drop the message. Called again when it is published again.
   using PrepareFn =
       absl::AnyInvocable<bool(const amqp::client::DeliveryView&, amqp::client::Message*)>;
+  enum class Pace : uint8_t {
+    kUnordered,     // Later messages may overtake one that a full queue has refused.
+    kUntilRefused,  // As kOneAtATime while a refused message is unsettled.
+    kOneAtATime,    // A message is published only when the one before it was accepted.
+    kWait,
+  };
   struct Options {
     End end = End::kDestination;
     bool uses_confirms = true;  // False: a message is settled as soon as it is sent.
@@ -44,6 +50,7 @@ class Forwarder final : public MessageSink {
     // With `queue`: a fanout exchange that Open() declares, and binds to that queue.
     std::string own_exchange{};
     bool is_move = false;  // Each message reaches one queue, whatever its header CC says.
+    absl::AnyInvocable<Pace(size_t unconfirmed) const> pace{};  // Null: kUnordered.
     PrepareFn prepare{};
   };
 
@@ -68,6 +75,7 @@ class Forwarder final : public MessageSink {
   void Fail(const absl::Status& why);
   void DropChannel();
 
+  Pace GetPace() const { return options_.pace ? options_.pace(unanswered_) : Pace::kUnordered; }
   bool MayPublish() const;
   bool GoesAlone(const HeldMessage& message) const;
   void PublishUnsent();

@@ -141,8 +141,11 @@ class LinkLogic {
   virtual Transfer* transfer() { return nullptr; }  // Null during the set-up.
   virtual void OnWake() {}
   virtual void OnData(std::shared_ptr<const LinkData> /*data*/) {}
-  // Called when the link is told to stop. It goes on until `done`, while it settles messages.
+  // Called when the link is told to stop. It goes on until `done`, without a time limit.
   virtual void BeforeStop(base::Callback<void()> done) { done(); }
+  // Called regularly during BeforeStop(), with the link's current definition; null if no link can
+  // follow. Returns true if that link should start on this node already.
+  virtual bool OnSuccessor(const LinkData* /*successor*/) { return false; }
   // Returns why messages may be missing although both ends are connected. Empty if all is well.
   virtual std::string Problem() const { return {}; }
   // Returns additional fields for the status of the link, with RabbitMQ's names.

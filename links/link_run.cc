@@ -163,6 +163,7 @@ void ConnectedRun::Fail(const absl::Status& why) {
 void ConnectedRun::OnDestinationFailed(const absl::Status& why) {
   if (is_over_) return;
   does_destination_work_ = false;
+  awaits_retry_ = true;
   NotifyOwner([this, status = About(End::kDestination, why)](LinkRunOwner& owner) {
     owner.OnDestinationFailed(this, status);
   });
@@ -170,6 +171,7 @@ void ConnectedRun::OnDestinationFailed(const absl::Status& why) {
 }
 
 void ConnectedRun::RetryDestination() {
+  awaits_retry_ = false;
   if (!is_over_) transfer()->RetryDestination();
 }
 
@@ -197,18 +199,13 @@ void ConnectedRun::Stop(base::Callback<void()> stopped) {
     ++closing_;
     return OnConnectionClosed();
   }
-  const bool has_stalled = IsBlocked(End::kDestination) || checks_without_confirm_ > 1;
-  if (transfer() == nullptr || has_stalled) return Close();
-  CloseWithoutProgress();
+  if (transfer() == nullptr) return Close();
+  is_lingering_ = true;
   logic_->BeforeStop([this] {
+    is_lingering_ = false;
+    if (IsBlocked(End::kDestination) || checks_without_confirm_ > 1) return Close();
     check_->Set(kStopTimeout, [this] { Close(); });
     transfer()->Drain([this] { Close(); });
-  });
-}
-
-void ConnectedRun::CloseWithoutProgress() {
-  check_->Set(kStopTimeout, [this, before = transfer()->source().settled()] {
-    transfer()->source().settled() == before ? Close() : CloseWithoutProgress();
   });
 }
 
@@ -321,6 +318,7 @@ void ConnectedRun::Check() {
   progress_->throughput.Add(moved);
   const bool is_waiting = moved == 0 && transfer() != nullptr && transfer()->AwaitsAnswers();
   checks_without_confirm_ = is_waiting ? checks_without_confirm_ + 1 : 0;
+  if (is_lingering_ && awaits_retry_) RetryDestination();  // It has no owner any more.
 }
 
 // Sends basic.qos on a channel without consumers. It has no effect, but the broker must answer.

@@ -60,9 +60,12 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
 
   void SetData(std::shared_ptr<const LinkData> data);
   void RetryDestination();
-  // Waits for the confirms of messages that were sent, and closes the connections. No function of
-  // the owner is called after this.
+  // Waits for LinkLogic::BeforeStop(), then for the confirms of messages that were sent, and closes
+  // the connections. No function of the owner is called after this.
   void Stop(base::Callback<void()> stopped);
+  bool IsLingering() const { return is_lingering_ && !is_over_; }  // In LinkLogic::BeforeStop().
+  bool OnSuccessor(const LinkData* successor) { return logic_->OnSuccessor(successor); }
+  void Close();
   void Describe(LinkStatus* status) const;
 
   // ---- LinkRun
@@ -117,8 +120,6 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   absl::Status About(End end, const absl::Status& why) const;
   template <typename Notify>  // Notify(LinkRunOwner&)
   void NotifyOwner(Notify notify);
-  void CloseWithoutProgress();
-  void Close();
   void Disconnect(End end);
   void OnConnectionClosed();
   bool ExceedsMemoryLimits() const;
@@ -140,6 +141,8 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   bool is_set_up_ = false;
   bool does_destination_work_ = false;
   bool uses_positions_ = false;
+  bool awaits_retry_ = false;  // Of the destination.
+  bool is_lingering_ = false;
   bool is_over_ = false;
   bool is_source_paused_ = false;
   size_t flowing_bytes_ = 0;

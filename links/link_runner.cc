@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+
 #include "links/link_run.h"
 
 namespace warren::links {
@@ -62,6 +64,7 @@ class LinkRunnerImpl final : public LinkRunner,
     if (is_restarting_) return;
     if (run_ == nullptr) return Attempt();
     is_restarting_ = true;
+    stopping_run_ = run_;
     std::exchange(run_, nullptr)->Stop([self = shared_from_this()] {
       self->is_restarting_ = false;
       self->is_stopped_ ? std::exchange(self->stopped_, nullptr)() : self->Attempt();
@@ -71,9 +74,24 @@ class LinkRunnerImpl final : public LinkRunner,
   void Stop(base::Callback<void()> stopped) override {
     is_stopped_ = true;
     retry_->Cancel();
-    if (run_ != nullptr) return std::exchange(run_, nullptr)->Stop(std::move(stopped));
+    if (run_ != nullptr) {
+      stopping_run_ = run_;
+      return std::exchange(run_, nullptr)->Stop(std::move(stopped));
+    }
     if (!is_restarting_) return platform_.post(std::move(stopped));
     stopped_ = std::move(stopped);
+  }
+
+  bool OnSuccessor(const LinkData* successor) override {
+    const std::shared_ptr<ConnectedRun> run = LingeringRun();
+    return run != nullptr && run->OnSuccessor(successor);
+  }
+
+  void Abandon() override {
+    const std::shared_ptr<ConnectedRun> run = LingeringRun();
+    if (run == nullptr) return;
+    progress_->log.Error("link.abandoned", {{"why", status().last_error}});
+    run->Close();
   }
 
   LinkStatus status() const override {
@@ -86,7 +104,11 @@ class LinkRunnerImpl final : public LinkRunner,
       status.lag = progress_->throughput.Lag(status.backlog, spec_.workers);
     }
     status.data = spec_.data;
-    if (run_ != nullptr) run_->Describe(&status);
+    if (const auto run = run_ != nullptr ? run_ : LingeringRun()) run->Describe(&status);
+    if (IsLingering(status)) {
+      status.last_error = absl::StrCat(status.details.at(kWhyLingering).as_string().c_str(),
+                                       status.last_error.empty() ? "" : "; ", status.last_error);
+    }
     // A link that waits for consumers has no rate from which a lag could be estimated.
     const boost::json::value* const is_pulling = status.details.if_contains("is_pulling");
     if (is_pulling != nullptr && *is_pulling == false) status.lag.reset();
@@ -127,6 +149,11 @@ class LinkRunnerImpl final : public LinkRunner,
   }
 
  private:
+  std::shared_ptr<ConnectedRun> LingeringRun() const {
+    const std::shared_ptr<ConnectedRun> run = stopping_run_.lock();
+    return run != nullptr && run->IsLingering() ? run : nullptr;
+  }
+
   // Keeps the URIs of the run for the status.
   std::shared_ptr<ConnectedRun> TakeRun() {
     status_.source_uri = run_->Uri(End::kSource);
@@ -191,6 +218,7 @@ class LinkRunnerImpl final : public LinkRunner,
   LinkStatus status_;
   base::MonotonicTime state_since_;
   std::shared_ptr<ConnectedRun> run_;  // Null between two attempts.
+  std::weak_ptr<ConnectedRun> stopping_run_;
   base::MonotonicTime next_log_;
   absl::Duration log_interval_ = kLogIntervalMin;
   bool logs_next_start_ = true;

@@ -10,6 +10,11 @@
 
 namespace warren::links {
 
+// A link lingers if it was told to stop, but goes on because its end would lose messages; see
+// LinkLogic::BeforeStop(). LinkLogic::Describe() then has this key, with a text for operators.
+inline constexpr char kWhyLingering[] = "why_lingering";
+inline bool IsLingering(const LinkStatus& status) { return status.details.contains(kWhyLingering); }
+
 // Keeps one link running: connects it, starts its LinkLogic, and retries after failures. If only
 // the destination fails, only the destination is connected again.
 //
@@ -28,8 +33,10 @@ class LinkRunner {
   // Call if only the data of the definition have changed. Requires: the same revision.
   virtual void SetData(std::shared_ptr<const LinkData> data) = 0;
   virtual void Restart() = 0;
-  // Calls `stopped` when all connections are closed, after ten seconds at the latest.
+  // Calls `stopped` when all connections are closed: within ten seconds, unless the link lingers.
   virtual void Stop(base::Callback<void()> stopped) = 0;
+  virtual bool OnSuccessor(const LinkData* successor) = 0;  // See LinkLogic; after Stop().
+  virtual void Abandon() = 0;  // Ends a link that lingers, and logs what that costs.
   virtual LinkStatus status() const = 0;
   virtual bool HasEnded() const = 0;  // It has done its work, or has given up.
 };

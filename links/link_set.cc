@@ -34,6 +34,7 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
 void LinkSet::Update(const Lease& lease) {
   if (is_stopped_) return;
   assignment_.SetHandover(lease.handover);
+  has_peers_ = std::ranges::any_of(lease.nodes, [this](const auto node) { return node != self_; });
   const bool has_moved =
       assignment_.Update(shared_, lease.may_run ? lease.nodes : std::vector<replication::NodeId>(),
                          platform_.clock->Now());
@@ -43,6 +44,8 @@ void LinkSet::Update(const Lease& lease) {
     has_news_ = false;
     may_run_ = lease.may_run;
     StopOutdated();
+    StartMissing();
+  } else if (!stopping_.empty()) {
     StartMissing();
   }
   UpdateCleanups();
@@ -85,8 +88,13 @@ void LinkSet::StopOutdated() {
 }
 
 void LinkSet::StartMissing() {
+  std::set<LinkId> waiting;  // For their previous runs.
+  for (const auto& [id, runner] : stopping_) {
+    const LinkSpec* const spec = Find(id);
+    if (!runner->OnSuccessor(spec == nullptr ? nullptr : spec->data.get())) waiting.insert(id);
+  }
   for (const LinkSpec& spec : specs_) {
-    if (!MayRun(spec) || runners_.contains(spec.id) || stopping_.contains(spec.id)) continue;
+    if (!MayRun(spec) || runners_.contains(spec.id) || waiting.contains(spec.id)) continue;
     runners_[spec.id] = Start(&platform_, spec);
   }
 }
@@ -123,7 +131,7 @@ std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpe
 }
 
 void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
-  const auto entry = stopping_.insert(runner->spec().id);
+  const auto entry = stopping_.emplace(runner->spec().id, runner);
   runner->Stop([this, runner, entry] {
     stopping_.erase(entry);
     if (!is_stopped_) return StartMissing();
@@ -139,12 +147,31 @@ void LinkSet::StopAll(base::Callback<void()> stopped) {
   }
   for (const auto& [id, runner] : std::exchange(runners_, {})) Stop(runner);
   if (stopping_.empty()) return stopped();
+  for (const auto& [id, runner] : stopping_)
+    runner->OnSuccessor(has_peers_ ? runner->spec().data.get() : nullptr);
   all_stopped_ = std::move(stopped);
 }
 
-std::vector<LinkStatus> LinkSet::List() const {
+std::vector<LinkStatus> LinkSet::ListLingering() const {
   std::vector<LinkStatus> list;
+  for (const auto& [id, runner] : stopping_) {
+    if (LinkStatus status = runner->status(); IsLingering(status))
+      list.push_back(std::move(status));
+  }
+  return list;
+}
+
+void LinkSet::AbandonLingering() {
+  for (const auto& [id, runner] : stopping_) runner->Abandon();
+}
+
+// A link that lingers is listed instead of its successor, and also if its definition was deleted.
+std::vector<LinkStatus> LinkSet::List() const {
+  std::vector<LinkStatus> list = ListLingering();
+  std::set<LinkId> lingering;
+  for (const LinkStatus& status : list) lingering.insert(status.id);
   for (const LinkSpec& spec : specs_) {
+    if (lingering.contains(spec.id)) continue;
     if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
       list.push_back(runner->second->status());
     } else if (assignment_.Owns(spec.id)) {  // The link waits for its handover or its previous run.
@@ -159,17 +186,29 @@ std::vector<LinkStatus> LinkSet::List() const {
       status.data = spec.data;
     }
   }
+  if (!lingering.empty()) {
+    std::sort(list.begin(), list.end(),
+              [](const LinkStatus& a, const LinkStatus& b) { return a.id < b.id; });
+  }
   return list;
 }
 
 absl::Status LinkSet::Restart(const LinkId& link) {
   absl::Status result =
       absl::NotFoundError(absl::StrCat("this node does not run the link '", link.name, "'"));
+  std::vector<std::shared_ptr<LinkRunner>> lingering;
   for (const auto& [id, runner] : runners_) {
     if (id.component != link.component || id.vhost != link.vhost || id.name != link.name) continue;
     runner->Restart();
+    if (IsLingering(runner->status())) lingering.push_back(runner);
     result = absl::OkStatus();
   }
+  if (lingering.empty()) return result;
+  for (const std::shared_ptr<LinkRunner>& runner : lingering) {  // They may need a second run.
+    runners_.erase(runner->spec().id);
+    Stop(runner);
+  }
+  StartMissing();
   return result;
 }
 

@@ -43,6 +43,8 @@ class LinkSet {
   bool NeedsLease() const { return may_run_ && !shared_.empty(); }
   // Calls `stopped` when all connections are closed. No link starts afterwards.
   void StopAll(base::Callback<void()> stopped);
+  std::vector<LinkStatus> ListLingering() const;
+  void AbandonLingering();
 
   // See LinkSupervisor.
   std::vector<LinkStatus> List() const;
@@ -78,7 +80,8 @@ class LinkSet {
 
   std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;
   std::list<Cleanup> cleanups_;
-  std::multiset<LinkId> stopping_;
+  std::multimap<LinkId, std::shared_ptr<LinkRunner>> stopping_;
+  bool has_peers_ = false;  // Other nodes may run links.
   uint64_t started_ = 0;
   base::Callback<void()> all_stopped_;
 };

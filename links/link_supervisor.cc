@@ -1,6 +1,7 @@
 #include "links/link_supervisor.h"
 
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -39,6 +40,8 @@ constexpr absl::Duration kWatchInterval = absl::Milliseconds(100);
 constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
+// Further time for links that linger, in which other nodes can take them over.
+constexpr absl::Duration kLingerTimeout = absl::Seconds(14);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
 constexpr size_t kHandshakesMax = 32;
 constexpr std::chrono::seconds kHandshakeTurn(2);
@@ -327,13 +330,17 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   // Waits for the connections, so that messages without acknowledgement return to their queues.
   void StopAll() {
     auto done = std::make_shared<base::Notification>();
-    asio::post(context_, [this, done] {
+    auto lingers = std::make_shared<std::atomic<bool>>(false);
+    asio::post(context_, [this, done, lingers] {
       is_stopped_ = true;
       select_timer_.Cancel();
       beat_timer_.Cancel();
       links_.StopAll([done] { done->Notify(); });
+      *lingers = !links_.ListLingering().empty();
     });
-    (void)done->WaitFor(kStopAllTimeout);
+    if (done->WaitFor(kStopAllTimeout) || !*lingers || done->WaitFor(kLingerTimeout)) return;
+    asio::post(context_, [this] { links_.AbandonLingering(); });
+    (void)done->WaitFor(kCloseTimeout);
   }
 
   const Platform platform_;

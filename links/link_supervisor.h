@@ -60,8 +60,8 @@ class LinkSupervisor {
   // Must be destroyed before the broker.
   virtual ~LinkSupervisor() = default;
 
-  // Stops all links, and waits until their connections are closed, for six seconds at most. Must be
-  // called before the broker is stopped.
+  // Stops all links, and waits until their connections are closed, for six seconds at most, or 21
+  // if a link lingers. Must be called before the broker is stopped.
   virtual void Stop() = 0;
 
   // This node runs links only while this is true; initially it is false. Returns without waiting

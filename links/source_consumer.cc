@@ -38,7 +38,6 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
                                std::shared_ptr<client::Channel> channel, Events events)
     : run_(run),
       options_(std::move(options)),
-      channel_(std::move(channel)),
       events_(std::move(events)),
       is_warren_(run->Supports(End::kSource, broker::kLinksCapability)) {
   if (is_warren_ && !base::IsPlanted<LinkBug::kReturnsAreCounted>(run->planted_bug())) {
@@ -47,7 +46,12 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
     arguments.Set(broker::kLinkArgument, run->identity());
     if (!options_.exchange.empty()) arguments.Set(broker::kLinkExchangeArgument, options_.exchange);
   }
-  channel_->OnClosed([this](const absl::Status& why) { run_->Fail(why); });
+  Attach(std::move(channel));
+}
+
+void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
+  channel_ = std::move(channel);
+  channel_->OnClosed([this](const absl::Status& why) { OnClosed(why); });
   channel_->OnReturn([this](const client::ReturnedView& report) { OnReport(report); });
   channel_->OnConsumerCancelled([this](std::string_view) {
     const std::string exchange =
@@ -55,6 +59,24 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
     run_->Fail(absl::NotFoundError(
         absl::StrCat("the source has cancelled the consumer: the queue '", options_.consumer.queue,
                      "'", exchange, " was probably deleted")));
+  });
+}
+
+// RabbitMQ's consumer timeout closes the channel if the destination stays full. An auto-delete
+// queue could end with the link, so the link continues on a new channel. The source has taken the
+// held messages back, so they arrive twice.
+void SourceConsumer::OnClosed(const absl::Status& why) {
+  if (!options_.uses_get || !absl::IsFailedPrecondition(why) || unacknowledged_.empty())
+    return run_->Fail(why);
+  unacknowledged_ = settled_tags_ = {};
+  last_returned_ = last_tag_;
+  tag_.clear();
+  is_changing_ = true;
+  run_->OpenChannel(End::kSource, [this](const auto& channel) {
+    if (run_->IsOver()) return;
+    if (!channel.ok()) return run_->Fail(channel.status());
+    Attach(*channel);
+    OnChanged();
   });
 }
 
@@ -84,12 +106,13 @@ uint64_t SourceConsumer::Ungranted() const {
 
 void SourceConsumer::Update(Demand demand) {
   if (run_->IsOver() || is_changing_) return;
+  const bool polls = options_.uses_get && (!is_queue_kept_ || settled_ < last_returned_);
   if (!is_consuming()) {
     Acknowledge();
     if (demand != Demand::kTake) return;
-    if (options_.uses_get) return GetMore();
+    if (polls) return GetMore();
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
-  } else if (demand == Demand::kNone || is_outdated_ ||
+  } else if (demand == Demand::kNone || polls || is_outdated_ ||
              (demand != Demand::kStay && (taken_ == options_.messages_max || is_stuck_))) {
     Cancel(std::exchange(tag_, ""));
   } else if (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0) {
@@ -120,7 +143,8 @@ void SourceConsumer::Consume() {
     channel_->SetPrefetch(prefetch, client::PrefetchScope::kConsumer, nullptr);
   }
   client::ConsumeSpec consumer = options_.consumer;
-  if (is_probing_) consumer.consumer_tag.clear();
+  if (is_probing_ && !consumer.consumer_tag.empty())
+    consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
   run_->RequestPositions(&consumer);
   channel_->Consume(
       consumer, [this](const client::DeliveryView& message) { OnDelivery(message); },
@@ -147,14 +171,17 @@ void SourceConsumer::OnChanged() {
 }
 
 void SourceConsumer::GetMore() {
+  if (settled_ < last_returned_) return;  // Otherwise each timeout would add further copies.
   while (!run_->IsOver() && run_->Now() >= next_get_ && gets_ < std::max<uint64_t>(ready_, 1) &&
          gets_ + unacknowledged_.size() < WantedPrefetch()) {
     ++gets_;
     channel_->Get(options_.consumer.queue, options_.consumer.ack, [this](const auto& got) {
       --gets_;
-      if (!got.ok()) return run_->Fail(got.status());
-      ready_ = got->has_value() ? (*got)->messages_left : 0;
-      if (got->has_value()) return OnDelivery((*got)->view());
+      // OnClosed() handles that error.
+      if (!got.ok() && !absl::IsFailedPrecondition(got.status())) return run_->Fail(got.status());
+      const bool has_message = got.ok() && got->has_value();
+      ready_ = has_message ? (*got)->messages_left : 0;
+      if (has_message) return OnDelivery((*got)->view());
       next_get_ = run_->Now() + kGetInterval;
     });
   }
@@ -162,8 +189,9 @@ void SourceConsumer::GetMore() {
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-void SourceConsumer::OnDelivery(const client::DeliveryView& message) {
+void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (run_->IsOver()) return;
+  message.tag = amqp::DeliveryTag(message.tag.value() + last_returned_);
   // An acknowledgement of several messages would include the one that is missing.
   if (message.tag.value() != ++last_tag_) {
     return run_->Fail(absl::InternalError(absl::StrCat(
@@ -204,16 +232,17 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
 
 void SourceConsumer::Settle(amqp::DeliveryTag tag) {
   ++settled_;
-  if (Acknowledges()) settled_tags_.Insert(tag.value());
+  if (Acknowledges() && tag.value() > last_returned_) settled_tags_.Insert(tag.value());
 }
 
-// Errors are ignored here and below. An error means that the channel is closed, which fails the
-// link.
+// Errors are ignored here and below. An error means that the channel is closed, which OnClosed()
+// handles.
 void SourceConsumer::Reject(amqp::DeliveryTag tag) {
   ++settled_;
+  if (tag.value() <= last_returned_) return;
   if (tag.value() > last_tag_before_ && is_consuming()) ++granted_;
   unacknowledged_.Erase(tag.value());
-  (void)channel_->Reject(tag, client::Requeue::kNo);
+  (void)channel_->Reject(OnChannel(tag.value()), client::Requeue::kNo);
 }
 
 // Acknowledges the oldest messages with one frame, and the others one by one.
@@ -229,11 +258,11 @@ void SourceConsumer::Acknowledge() {
       oldest_up_to = *unacknowledged_.PopFirst();
     } else {
       unacknowledged_.Erase(*tag);
-      (void)channel_->Ack(amqp::DeliveryTag(*tag));
+      (void)channel_->Ack(OnChannel(*tag));
     }
   }
   if (oldest_up_to != 0) {
-    (void)channel_->Ack(amqp::DeliveryTag(oldest_up_to), client::Extent::kUpTo);
+    (void)channel_->Ack(OnChannel(oldest_up_to), client::Extent::kUpTo);
   }
 }
 

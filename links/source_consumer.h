@@ -24,7 +24,7 @@ namespace warren::links {
 //  - With `messages_max`, the source is never allowed to send more. Each acknowledgement allows
 //    another delivery, so the last acknowledgements wait until the consumer is cancelled.
 //
-// Fails the link if the channel is closed or the source cancels the consumer.
+// Fails the link if the source cancels the consumer or closes the channel; but see OnClosed().
 class SourceConsumer {
  public:
   struct Options {
@@ -58,6 +58,8 @@ class SourceConsumer {
   };
   // Sends acknowledgements, and starts, replaces or cancels the consumer.
   void Update(Demand demand);
+  // For `uses_get`: consumes nevertheless, while another consumer keeps the queue.
+  void SetQueueKept(bool is_kept) { is_queue_kept_ = is_kept; }
   void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
   void Tick();                          // Call once a second.
   // The message is acknowledged by one of the next calls of Update().
@@ -90,22 +92,28 @@ class SourceConsumer {
   bool CountsReturns() const;
   uint16_t WantedPrefetch() const;
   uint64_t Ungranted() const;
+  void Attach(std::shared_ptr<amqp::client::Channel> channel);
+  void OnClosed(const absl::Status& why);
   void Consume();
   void Cancel(const std::string& tag);
   void OnChanged();
   void GetMore();
-  void OnDelivery(const amqp::client::DeliveryView& message);
+  void OnDelivery(amqp::client::DeliveryView message);
   void OnReport(const amqp::client::ReturnedView& report);
+  amqp::DeliveryTag OnChannel(uint64_t tag) const {
+    return amqp::DeliveryTag(tag - last_returned_);
+  }
   void Acknowledge();
 
   LinkRun* const run_;
   Options options_;
-  const std::shared_ptr<amqp::client::Channel> channel_;
+  std::shared_ptr<amqp::client::Channel> channel_;
   Events events_;
   const bool is_warren_;
 
-  std::string tag_;           // Of the consumer. Empty if there is none.
-  bool is_probing_ = false;   // The consumer takes one message at a time.
+  std::string tag_;          // Of the consumer. Empty if there is none.
+  bool is_probing_ = false;  // The consumer takes one message at a time.
+  bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
@@ -117,6 +125,7 @@ class SourceConsumer {
   base::IntervalSet settled_tags_;    // The part of them that may be acknowledged.
   uint64_t last_tag_ = 0;
   uint64_t last_tag_before_ = 0;  // Of earlier consumers.
+  uint64_t last_returned_ = 0;    // The last tag of earlier channels. Later tags continue from it.
   uint64_t granted_ = 0;          // The source may have sent this many messages in all.
   uint64_t taken_ = 0;
   uint64_t taken_at_tick_ = 0;

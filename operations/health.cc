@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
+#include "operations/links.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {
@@ -159,6 +160,8 @@ absl::Status ReportCritical(const Context& context, const Question& question, Re
        context.broker.ListCritical(cluster::NodeId(question.member()))) {
     *report->add_critical() = CriticalRow(group);
   }
+  if (cluster::NodeId(question.member()) == context.broker.node().identity().node)
+    AddLingeringLinks(context.host, report);
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "federation/link_data.h"
 #include "federation/link_json.h"
 #include "federation/provider.h"
+#include "links/link_runner.h"
 #include "operations/reporter.h"
 #include "shovel/shovel_logic.h"
 #include "shovel/shovel_status.h"
@@ -212,8 +213,8 @@ LinkSamples SampleLinks(const Host& host) {
        supervisor->List().value_or(std::vector<links::LinkStatus>())) {
     const links::LinkId& id = status.id;
     LinkSample& sample = samples[{id.component, id.vhost, id.name, id.worker}];
-    sample.is_down =
-        status.state == links::LinkState::kFailed || status.state == links::LinkState::kStarting;
+    sample.is_down = status.state == links::LinkState::kFailed ||
+                     status.state == links::LinkState::kStarting || links::IsLingering(status);
     sample.is_paused = status.state == links::LinkState::kPaused;
     sample.failures = status.failures;
     sample.forwarded = status.counters.forwarded;
@@ -231,6 +232,20 @@ LinkSamples SampleLinks(const Host& host) {
     }
   }
   return samples;
+}
+
+void AddLingeringLinks(const Host& host, Report* report) {
+  links::LinkSupervisor* const supervisor = host.links();
+  if (supervisor == nullptr) return;
+  for (const links::LinkStatus& status :
+       supervisor->List().value_or(std::vector<links::LinkStatus>())) {
+    if (status.id.component != federation::kComponent || !links::IsLingering(status)) continue;
+    api::CriticalQueue& row = *report->add_critical();
+    row.set_name(ToLinkRow(status, "").queue());
+    row.set_vhost(status.id.vhost);
+    row.set_type("link");
+    row.set_why(absl::StrCat("has a link on this node that ", status.last_error));
+  }
 }
 
 absl::Status RestartOwnLink(const Context& context, const Question& question, Report* report) {

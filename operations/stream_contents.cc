@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 
 #include "base/status_macros.h"
+#include "broker/limits/vhost_quota.h"
 #include "operations/batch_publisher.h"
 #include "operations/stream_access.h"
 #include "operations/streams.h"
@@ -21,6 +22,9 @@ constexpr size_t kStreamReplyBytes = 4 << 20;
 constexpr size_t kBytesPerRepliedChunk = 64;
 // No broker tells the filter values of a chunk. A filter of this size matches all of them.
 constexpr std::string_view kFilterOfUnknownValues = "*";
+// A quota sees a copy only after this time, in which at most so many further requests arrive.
+constexpr absl::Duration kMeasuringTime = absl::Milliseconds(400);
+constexpr uint64_t kUnmeasuredRequestsMax = 32;
 
 absl::Status AppendWithOneTime(const Context& context, const broker::QueuePointer& queue,
                                const std::vector<broker::StreamHandle::NewEntry>& entries) {
@@ -32,6 +36,20 @@ absl::Status AppendWithOneTime(const Context& context, const broker::QueuePointe
         "stream '", queue->name, "' does not confirm; see stream_status and the disk alarms"));
   }
   return absl::OkStatus();
+}
+
+absl::Status RequireRoom(const Context& context, const admin::v1::WriteStreamRequest& request) {
+  const auto quota = context.broker.quotas().Find(request.vhost());
+  if (quota == nullptr || !quota->limits_publishers()) return absl::OkStatus();
+  uint64_t bytes = 0;
+  for (const auto& each : request.entries()) bytes += each.encoded().size();
+  if (quota->HasRoomFor({.bytes = bytes * kUnmeasuredRequestsMax}, broker::Overdraft::kNone))
+    return absl::OkStatus();
+  absl::SleepFor(kMeasuringTime);
+  const auto full = quota->FindFull({.bytes = bytes}, broker::Overdraft::kNone);
+  if (!full) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(quota->WhyStopped(*full), ": raise it or make room, and repeat this step"));
 }
 
 // Checks all entries first: the id of a later one would hide that an earlier one is missing.
@@ -91,6 +109,7 @@ absl::Status WriteStream(const Context& context, const admin::v1::WriteStreamReq
   }
   const size_t bytes_max = context.broker.config().handles.session.message_bytes_max;
   WARREN_ASSIGN_OR_RETURN(const auto groups, GroupEntriesByTime(request, bytes_max));
+  WARREN_RETURN_IF_ERROR(RequireRoom(context, request));
   for (const auto& group : groups) WARREN_RETURN_IF_ERROR(AppendWithOneTime(context, queue, group));
   if (!request.has_stored_offset()) return absl::OkStatus();
   return StreamAccess(&context.broker, queue)
