@@ -55,9 +55,12 @@ warren_library(
     migration/finish.cc
     migration/follow.cc
     migration/kept_settings.cc
+    migration/leftovers.cc
+    migration/lower_limits.cc
     migration/migration.cc
     migration/moved_counts.cc
     migration/old_cluster.cc
+    migration/policy_ties.cc
     migration/proof.cc
     migration/start.cc
     migration/status.cc
@@ -68,6 +71,7 @@ warren_library(
     migration/stream_there.cc
     migration/streams.cc
     migration/stored_state.cc
+    migration/subscribers.cc
     node.cc
     output.cc
     port_probe.cc
@@ -85,7 +89,7 @@ warren_library(
     migration/blocking_clients.cc migration/stream_.*
   DEPS
     warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
-    warren::backup warren::backup_admin_proto warren::stream_codec
+    warren::backup warren::backup_admin_proto warren::catalog warren::stream_codec
     warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")

@@ -65,23 +65,30 @@ CommandGroup MigrationCommands() {
                            "http://admin@old.example:15672; the password is read from the standard "
                            "input. Not needed after start",
                            Count::kOptional}},
-            .options = {{"amqp", "uris",
-                         "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
-                         "the host of the URL"},
-                        {"offsets", "names",
-                         "The names of stored offsets in streams, such as billing,audit, if "
-                         "RabbitMQ cannot list them"},
-                        {"accept-auto-delete", "",
-                         "check, start: accept auto-delete queues with a backlog, which RabbitMQ "
-                         "deletes if their link fails as the last consumer"},
-                        {"check", "", "With back: only report what RabbitMQ cannot do"},
-                        {"report", "file", "finish, abort: also save the report as JSON"},
-                        {"accept-gaps", "",
-                         "finish, abort: end even if retention has deleted messages of a stream "
-                         "before they were copied"},
-                        {"delete-user", "",
-                         "finish, abort: delete the user of the URL in this cluster, unless it is "
-                         "the last administrator"}},
+            .options =
+                {{"amqp", "uris",
+                  "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
+                  "the host of the URL"},
+                 {"offsets", "names",
+                  "The names of stored offsets in streams, such as billing,audit, if "
+                  "RabbitMQ cannot list them"},
+                 {"accept-auto-delete", "",
+                  "check, start: accept auto-delete queues with a backlog, which RabbitMQ "
+                  "deletes if their link fails as the last consumer"},
+                 {"accept-subscribers", "",
+                  "check, start, back: accept bound queues that are exclusive or server-named. "
+                  "They have no links, so their consumers must move together with the publishers"},
+                 {"accept-differences", "",
+                  "Accept queues, exchanges, limits and permissions "
+                  "that differ in the cluster that receives the messages. It may then drop some"},
+                 {"check", "", "With back: only report what RabbitMQ cannot do"},
+                 {"report", "file", "finish, abort: also save the report as JSON"},
+                 {"accept-gaps", "",
+                  "finish, abort: end even if retention has deleted messages of a stream "
+                  "before they were copied"},
+                 {"delete-user", "",
+                  "finish, abort: delete the user of the URL in this cluster, unless it is "
+                  "the last administrator"}},
             .timeout = absl::Hours(12),
             .is_harmful = true,
             .run = Migrate}}};

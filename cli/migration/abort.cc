@@ -169,6 +169,7 @@ absl::Status AbortMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_RETURN_IF_ERROR(RequireMerged(migration));
   WARREN_RETURN_IF_ERROR(RequireReversibleLinks(migration));
+  WARREN_RETURN_IF_ERROR(RequireNoLowerLimits(migration, Migration::Direction::kBack));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
@@ -176,6 +177,7 @@ absl::Status AbortMigration(Migration& migration) {
     migration.SetAborting();
     WARREN_RETURN_IF_ERROR(migration.StoreStateAndLinks());
   }
+  WARREN_RETURN_IF_ERROR(AwaitStoppingLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
   if (absl::Status returned = ReturnMessagesAndPause(migration); !returned.ok()) {
     migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();  // A client may have come here.

@@ -1,6 +1,4 @@
 // Decides whether the consumers of auto-delete queues may move, and waits until they may.
-#include <algorithm>
-#include <cstdint>
 #include <map>
 #include <set>
 #include <thread>
@@ -19,6 +17,8 @@
 namespace warren::cli {
 namespace {
 
+constexpr char kStopping[] = "stopping";  // The status of a link that must empty its queue first.
+
 // Describes a queue whose link is starting. Returns the errors of the other links in `errors`.
 absl::StatusOr<std::string> DescribeUnheldQueue(const Migration& migration,
                                                 std::map<std::string, std::string>* errors) {
@@ -33,7 +33,7 @@ absl::StatusOr<std::string> DescribeUnheldQueue(const Migration& migration,
   const auto look = [&](const api::FederationLink& link) {
     const std::string queue = Describe("queue", link.vhost(), link.queue());
     if (link.upstream() != kMigrationName || !auto_delete.contains(queue)) return;
-    if (!link.error().empty()) {
+    if (!link.error().empty() && link.status() != kStopping) {
       errors->emplace(queue, link.error());
     } else if (link.status() != "running") {
       starting = absl::StrCat("the link of ", queue);
@@ -58,6 +58,20 @@ absl::Status RequireNoBacklog(const OldCluster& old,
   return absl::OkStatus();
 }
 
+constexpr uint64_t kConsumersOfALinkMax = 2;  // Its hold, and the one that takes the messages.
+
+// Returns the queues that had other consumers than links some seconds ago. RabbitMQ does not list
+// consumers if its statistics are disabled.
+std::set<std::string> ReadQueuesOfApplications(const OldCluster& old) {
+  std::set<std::string> queues;
+  const boost::json::array consumers = old.List("/api/consumers").value_or(boost::json::array());
+  for (const boost::json::value& each : consumers) {
+    if (!absl::StrContains(TextOf(each, "consumer_tag"), kMigrationName))
+      queues.insert(DescribeObject("queue", FieldOf(each, "queue")));
+  }
+  return queues;
+}
+
 absl::StatusOr<std::set<std::string>> ReadQueuesAtRisk(const OldCluster& old) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<OldQueue> queues,
                           old.ReadQueues(OldCluster::Zeros::kTrusted));
@@ -68,24 +82,48 @@ absl::StatusOr<std::set<std::string>> ReadQueuesAtRisk(const OldCluster& old) {
   return names;
 }
 
-bool HasLastConsumer(const OldQueue& queue) { return queue.is_auto_delete && queue.consumers == 1; }
-
-// Returns the lengths of the queues with messages that only their links keep.
-absl::StatusOr<std::map<std::string, uint64_t>> ReadHeldBacklogs(const OldCluster& old) {
+// Returns the queues with messages that only their links keep.
+absl::StatusOr<std::set<std::string>> ReadHeldBacklogs(const OldCluster& old) {
   WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
-  std::map<std::string, uint64_t> backlogs;
+  const std::set<std::string> of_applications = ReadQueuesOfApplications(old);
+  std::set<std::string> backlogs;
   for (const OldQueue& queue : queues) {
-    if (!HasLastConsumer(queue) || !IsBacklogAtRisk(old, queue)) continue;
-    backlogs[Describe("queue", queue.vhost, queue.name)] =
-        queue.ready.value_or(0) + queue.unacked.value_or(0);
-  }
-  // RabbitMQ does not list consumers if its statistics are disabled.
-  const boost::json::array consumers = old.List("/api/consumers").value_or(boost::json::array());
-  for (const boost::json::value& each : consumers) {
-    if (!absl::StrContains(TextOf(each, "consumer_tag"), kMigrationName))
-      backlogs.erase(DescribeObject("queue", FieldOf(each, "queue")));
+    const std::string name = Describe("queue", queue.vhost, queue.name);
+    if (queue.consumers <= kConsumersOfALinkMax && IsBacklogAtRisk(old, queue) &&
+        !of_applications.contains(name))
+      backlogs.insert(name);
   }
   return backlogs;
+}
+
+// Between the end of a link and the start of the reversed one, RabbitMQ has no such queue.
+absl::Status RequireNoMovedConsumers(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const auto here, migration.ReadQueues());
+  std::set<std::string> consumed;
+  for (const admin::v1::Queue& queue : here) {
+    if (queue.auto_delete() && queue.consumers() > 0)
+      consumed.insert(Describe("queue", queue.vhost(), queue.name()));
+  }
+  if (consumed.empty()) return absl::OkStatus();
+  std::this_thread::sleep_for(kStatisticsAgeMax);  // For new connections and consumers.
+  WARREN_ASSIGN_OR_RETURN(const auto clients, migration.old().ReadObstacles());
+  if (clients.empty()) return absl::OkStatus();
+  const std::set<std::string> of_applications = ReadQueuesOfApplications(migration.old());
+  WARREN_ASSIGN_OR_RETURN(const auto there,
+                          migration.old().ReadQueues(OldCluster::Zeros::kTrusted));
+  for (const OldQueue& queue : there) {
+    const std::string name = Describe("queue", queue.vhost, queue.name);
+    const bool is_only_linked = queue.consumers == 1 || (queue.consumers == kConsumersOfALinkMax &&
+                                                         !of_applications.contains(name));
+    if (!queue.is_auto_delete || !is_only_linked || !consumed.contains(name) ||
+        queue.name.starts_with("amq."))
+      continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", name,
+                     " while its link is reversed, and drop new messages. First start a consumer "
+                     "of it there, or disconnect all clients there"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -115,39 +153,45 @@ absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* finding
   return absl::OkStatus();
 }
 
-// A link that stops first empties the queue that only it keeps, but gives up if it makes no
-// progress. So this waits while such a backlog shrinks: the room here may not suffice for all of
-// it.
+// Such a link would not stop, and so could not be reversed.
 absl::Status RequireReversibleLinks(const Migration& migration) {
   const OldCluster& old = migration.old();
   if (!migration.is_started() || migration.direction() != Migration::Direction::kIn ||
       old.is_warren())
     return absl::OkStatus();
-  WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
-  if (std::ranges::none_of(queues, HasLastConsumer)) return absl::OkStatus();
-  std::map<std::string, uint64_t> before;  // 0 once a backlog has not shrunk.
+  WARREN_RETURN_IF_ERROR(RequireNoMovedConsumers(migration));
+  std::map<std::string, std::string> errors;
+  WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
+  if (errors.empty()) return absl::OkStatus();
+  std::this_thread::sleep_for(kStatisticsAgeMax);  // The backlog may all be unacknowledged.
+  WARREN_ASSIGN_OR_RETURN(const std::set<std::string> backlogs, ReadHeldBacklogs(old));
+  WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
+  for (const auto& [queue, error] : errors) {
+    if (!backlogs.contains(queue)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", queue,
+                     " with its messages, because its link cannot move them here (", error,
+                     "). Make room here, or start a consumer of it there"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AwaitStoppingLinks(const Migration& migration) {
+  namespace api = admin::v1;
   return migration.Await([&]() -> absl::StatusOr<std::string> {
-    std::this_thread::sleep_for(kStatisticsAgeMax);  // The backlog may all be unacknowledged.
-    WARREN_ASSIGN_OR_RETURN(const auto backlogs, ReadHeldBacklogs(old));
-    std::map<std::string, std::string> errors;
-    WARREN_RETURN_IF_ERROR(DescribeUnheldQueue(migration, &errors).status());
     std::string pending;
-    for (const auto& [queue, count] : backlogs) {
-      if (errors.contains(queue)) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("nothing was changed: RabbitMQ would delete the auto-delete ", queue,
-                         " with its messages, because its link cannot move them here (",
-                         errors[queue], "). Make room here, or start a consumer of it there"));
-      }
-      const bool shrinks = !before.contains(queue) || count < before[queue];
-      before[queue] = shrinks ? count : 0;
-      if (shrinks) pending = absl::StrCat("the link to empty the auto-delete ", queue);
-    }
-    return migration.call().Has("check") ? "" : pending;
+    const auto look = [&](const api::FederationLink& link) {
+      if (link.status() != kStopping || !migration.scope().vhosts.contains(link.vhost())) return;
+      pending = absl::StrCat("a link in vhost '", link.vhost(), "', which ", link.error());
+    };
+    WARREN_RETURN_IF_ERROR(migration.call().node().Read(
+        &api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(), look));
+    return pending;
   });
 }
 
 absl::Status AwaitAutoDeleteQueues(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(AwaitStoppingLinks(migration));
   std::map<std::string, std::string> errors;
   WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeUnheldQueue(migration, &errors); }));
   if (errors.empty()) return absl::OkStatus();

@@ -1,4 +1,5 @@
 // migrate back: copies the definitions to a RabbitMQ, and links the queues to it.
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <map>
 #include <optional>
@@ -17,7 +18,9 @@
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/proof.h"
+#include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"
+#include "cli/migration/subscribers.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -80,6 +83,24 @@ json::array TakeLinks(Migration& migration, json::value& definitions, Findings* 
   return links;
 }
 
+void CheckMovedMessages(const OldCluster& rabbit, const json::value& definitions,
+                        Findings* findings) {
+  findings->Add(kDiffers, "moved messages",
+                "keep their routing key, but RabbitMQ shows the exchange warren-migration.QUEUE");
+  AddDirectReplies(findings);
+  const auto any_has = [&definitions](const char* section, const char* table, const char* key) {
+    return std::ranges::any_of(ListOf(definitions, section), [&](const json::value& row) {
+      return !FieldOf(FieldOf(row, table), key).is_null();
+    });
+  };
+  const bool dead_letters = any_has("queues", "arguments", "x-dead-letter-exchange") ||
+                            any_has("policies", "definition", "dead-letter-exchange");
+  if (!dead_letters || rabbit.is_warren() || rabbit.IsOlderThan(4, 0)) return;
+  findings->Add(kDiffers, "retry counters",
+                "RabbitMQ 4 begins x-death anew when it dead-letters a moved message: its count is "
+                "then 1, and its exchange is warren-migration.QUEUE");
+}
+
 // Without clients, nobody here needs the messages. But only this cluster keeps a queue from
 // expiring.
 absl::Status ReturnMessagesIfUnused(const Migration& migration) {
@@ -120,19 +141,22 @@ absl::Status MigrateBack(Migration& migration) {
                  "its copied messages lack delivery mode, priority, expiration, type, app-id and "
                  "headers that begin with x-, and reply-to begins with /queues/");
   }
-  findings.Add(kDiffers, "moved messages",
-               "keep their routing key, but RabbitMQ shows the exchange warren-migration.QUEUE");
+  CheckOrderedQueues(definitions, &findings);
+  CheckMovedMessages(rabbit, definitions, &findings);
+  WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kBack, &findings));
   call.output().Remark(absl::StrCat("cluster '", rabbit.name(), "', RabbitMQ ", rabbit.version()));
   WARREN_RETURN_IF_ERROR(findings.Print(call.output()));
   if (call.Has("check")) return absl::OkStatus();
 
   WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(definitions)));
+  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, rabbit.name(), definitions));
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));
     migration.scope().vhosts.insert(TextOf(each, "name"));
   }
   if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
+  WARREN_RETURN_IF_ERROR(RecordCopiedLimits(migration));
   Continuity::Watch(migration, definitions, linked);
   // Messages that are already on their way would be counted in both clusters.
   const bool was_returning = migration.direction() == Migration::Direction::kBack;
@@ -143,9 +167,9 @@ absl::Status MigrateBack(Migration& migration) {
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToNow));
-  call.output().Remark(
-      absl::StrCat("the queues are linked to '", rabbit.name(),
-                   "'; move the consumers there, then the publishers, and run migrate finish"));
+  call.output().Remark(absl::StrCat(
+      "the queues are linked to '", rabbit.name(),
+      "'; move the consumers there, then the publishers, and run migrate finish", kMoveTogether));
   return absl::OkStatus();
 }
 

@@ -1,7 +1,6 @@
 #include "cli/migration/back_definitions.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "base/status_macros.h"
 #include "cli/migration/back_policies.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/leftovers.h"
 
 namespace warren::cli {
 namespace {
@@ -19,10 +19,6 @@ namespace json = boost::json;
 
 constexpr const char* kOwnLinkKeys[] = {"rate-limit",         "workers",        "refused-queue",
                                         "src-delivery-limit", "delivery-limit", "all-queues"};
-// The other arguments by which a queue that exists in RabbitMQ would treat messages differently.
-constexpr const char* kFixedKeys[] = {
-    "dead-letter-exchange", "dead-letter-routing-key", "overflow",
-    "max-priority",         "single-active-consumer",  "delivery-limit"};
 // The keys of policies that RabbitMQ only accepts with a plugin.
 constexpr std::pair<const char*, const char*> kPluginKeys[] = {
     {"federation-upstream", "rabbitmq_federation"},
@@ -31,19 +27,11 @@ constexpr std::pair<const char*, const char*> kPluginKeys[] = {
     {"shards-per-node", "rabbitmq_sharding"},
     {"routing-key", "rabbitmq_sharding"}};
 
-// RabbitMQ writes an empty table as a list.
-json::value ArgumentsOfRow(const json::value& row) {
-  return FieldOf(row, "arguments").is_object() ? FieldOf(row, "arguments")
-                                               : json::value(json::object());
-}
-
-template <typename Keeps>
-void FilterList(json::value& definitions, const char* section, Keeps keeps) {
-  json::array kept;
-  for (json::value& each : EditList(definitions, section)) {
-    if (keeps(each)) kept.push_back(std::move(each));
-  }
-  EditList(definitions, section) = std::move(kept);
+bool ContainsNull(const json::value& value) {
+  if (value.is_array()) return std::ranges::any_of(value.get_array(), ContainsNull);
+  if (!value.is_object()) return value.is_null();
+  return std::ranges::any_of(value.get_object(),
+                             [](const auto& field) { return ContainsNull(field.value()); });
 }
 
 class RabbitMqAdapter {
@@ -53,22 +41,29 @@ class RabbitMqAdapter {
 
   absl::Status Run() {
     WARREN_ASSIGN_OR_RETURN(const json::value theirs, rabbit_.Get("/api/definitions"));
-    NameLeftovers(theirs);
-    CheckPermissions(theirs);
+    Leftovers leftovers(migration_, Migration::Direction::kBack, all_, &findings_);
+    WARREN_RETURN_IF_ERROR(leftovers.NameDeleted(theirs));
     AdaptAccess(theirs);
     FilterList(all_, "global_parameters", [](const json::value& each) {
       const std::string name = TextOf(each, "name");
       return name != "cluster_name" && name != "queue_history" && !name.starts_with("internal") &&
              !name.starts_with(kMigrationName);
     });
-    WARREN_RETURN_IF_ERROR(AdaptPolicies(migration_, theirs, &all_, &findings_));
+    WARREN_RETURN_IF_ERROR(AdaptPolicies(migration_, &all_, &findings_));
+    leftovers.CheckPolicies(theirs);
+    leftovers.CheckTies();
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
     CheckConnectionLimits(all_, &findings_);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
     WARREN_RETURN_IF_ERROR(DropBindingsOfReservedNames());
-    CheckChangedExchanges(theirs);
-    return AdaptQueues();
+    leftovers.CompareExchanges(theirs);
+    CheckVoidArguments();
+    AdaptQueues();
+    WARREN_ASSIGN_OR_RETURN(const json::array queues,
+                            rabbit_.List("/api/queues?disable_stats=true"));
+    leftovers.CompareQueues(queues);
+    return absl::OkStatus();
   }
 
  private:
@@ -76,100 +71,17 @@ class RabbitMqAdapter {
     AddLack(rabbit_, subject, what, &findings_);
   }
 
-  // An import deletes nothing, so objects that were deleted here are still in use there.
-  void NameLeftovers(const json::value& theirs) {
-    const auto describe = [](const std::string& kind, const json::value& each) {
-      if (kind == "user") return absl::StrCat("user '", TextOf(each, "name"), "'");
-      if (kind == "parameter") return DescribeObject(TextOf(each, "component"), each);
-      if (kind == "topic permission") {
-        return Describe(absl::StrCat(kind, " on '", TextOf(each, "exchange"), "' of"),
-                        TextOf(each, "vhost"), TextOf(each, "user"));
-      }
-      if (kind != "binding") return DescribeObject(kind, each);
-      return Describe(absl::StrCat("binding '", TextOf(each, "routing_key"), "' from '",
-                                   TextOf(each, "source"), "' to"),
-                      TextOf(each, "vhost"), TextOf(each, "destination"));
-    };
-    std::set<std::string> vhosts = {""};  // Users have none.
-    for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
-    for (const auto& [section, kind] :
-         {std::pair("users", "user"), std::pair("policies", "policy"), std::pair("queues", "queue"),
-          std::pair("exchanges", "exchange"), std::pair("bindings", "binding"),
-          std::pair("parameters", "parameter"),
-          std::pair("topic_permissions", "topic permission")}) {
-      std::set<std::string> ours = {absl::StrCat("user '", rabbit_.user(), "'")};
-      for (const json::value& each : ListOf(all_, section)) ours.insert(describe(kind, each));
-      for (const json::value& each : ListOf(theirs, section)) {
-        if (ours.contains(describe(kind, each)) || !vhosts.contains(TextOf(each, "vhost")) ||
-            (TextOf(each, "name") + TextOf(each, "source")).starts_with(kMigrationName))
-          continue;
-        findings_.Add(kDiffers, describe(kind, each), "exists only in RabbitMQ, and stays there");
+  void CheckVoidArguments() {
+    for (const std::string kind : {"exchange", "queue", "binding"}) {
+      for (const json::value& each : ListOf(all_, (kind + "s").c_str())) {
+        if (!ContainsNull(ArgumentsOfRow(each))) continue;
+        findings_.Add(kFails,
+                      kind == "binding" ? Describe("binding to", TextOf(each, "vhost"),
+                                                   TextOf(each, "destination"))
+                                        : DescribeObject(kind, each),
+                      "has an argument without a value, which RabbitMQ cannot import");
       }
     }
-  }
-
-  // The import would give a user its present password, and leave it a revoked permission.
-  void CheckPermissions(const json::value& theirs) {
-    const auto describe = [](const json::value& each) {
-      return Describe("permission of", TextOf(each, "vhost"), TextOf(each, "user"));
-    };
-    std::set<std::string> vhosts;
-    for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
-    std::set<std::string> users;
-    for (const json::value& each : ListOf(all_, "users")) users.insert(TextOf(each, "name"));
-    std::set<std::string> ours;
-    for (const json::value& each : ListOf(all_, "permissions")) ours.insert(describe(each));
-    for (const json::value& each : ListOf(theirs, "permissions")) {
-      if (ours.contains(describe(each)) || !vhosts.contains(TextOf(each, "vhost")) ||
-          TextOf(each, "user") == rabbit_.user())
-        continue;
-      findings_.Add(users.contains(TextOf(each, "user")) ? kFails : kDiffers, describe(each),
-                    "exists only in RabbitMQ: clear it there, or set it here");
-    }
-  }
-
-  // An import does not change an exchange that exists.
-  void CheckChangedExchanges(const json::value& theirs) {
-    std::map<std::string, const json::value*> existing;
-    for (const json::value& each : ListOf(theirs, "exchanges"))
-      existing[DescribeObject("exchange", each)] = &each;
-    for (const json::value& ours : ListOf(all_, "exchanges")) {
-      const auto found = existing.find(DescribeObject("exchange", ours));
-      if (found == existing.end()) continue;
-      const auto& [subject, other] = *found;
-      if (TextOf(ours, "type") != TextOf(*other, "type")) {
-        findings_.Add(
-            kFails, subject,
-            absl::StrCat("has the type ", TextOf(*other, "type"), " in RabbitMQ: delete it there"));
-      } else if (ArgumentsOfRow(ours) != ArgumentsOfRow(*other)) {
-        findings_.Add(kFails, subject, "has other arguments in RabbitMQ: delete it there");
-      }
-      CheckFlags(subject, ours, *other);
-    }
-  }
-
-  void CheckFlags(const std::string& subject, const json::value& ours, const json::value& theirs) {
-    for (const char* const flag : {"durable", "auto_delete", "internal"}) {
-      if (IsTrue(ours, flag) == IsTrue(theirs, flag)) continue;
-      findings_.Add(kFails, subject,
-                    absl::StrCat("differs in ", flag, " in RabbitMQ: delete it there"));
-    }
-  }
-
-  // An import does not change the arguments of a queue that exists.
-  void CheckChangedQueue(const std::string& subject, const json::value& ours,
-                         const json::value& theirs) {
-    const auto compare = [&](const char* key) {
-      const std::string name = absl::StrCat("x-", key);
-      if (FieldOf(FieldOf(ours, "arguments"), name.c_str()) ==
-          FieldOf(FieldOf(theirs, "arguments"), name.c_str()))
-        return;
-      findings_.Add(kFails, subject,
-                    absl::StrCat("has another ", name, " in RabbitMQ: delete it there"));
-    };
-    std::ranges::for_each(kDroppingKeys, compare);
-    std::ranges::for_each(kFixedKeys, compare);
-    CheckFlags(subject, ours, theirs);
   }
 
   void AdaptAccess(const json::value& theirs) {
@@ -226,7 +138,9 @@ class RabbitMqAdapter {
   // They are not left out, because a queue could then drop messages or lose its mirrors.
   void CheckOperatorKeys(const std::string& subject, const json::value& definition) {
     for (const char* const key :
-         {"overflow", "ha-mode", "ha-sync-mode", "queue-version", "queue-master-locator"}) {
+         {"overflow", "ha-mode", "ha-params", "ha-sync-mode", "ha-sync-batch-size",
+          "ha-promote-on-shutdown", "ha-promote-on-failure", "queue-version",
+          "queue-master-locator"}) {
       if (!rabbit_.IsOlderThan(3, 11) || FieldOf(definition, key).is_null()) continue;
       findings_.Add(kFails, subject, absl::StrCat("RabbitMQ accepts ", key, " only in a policy"));
     }
@@ -326,27 +240,31 @@ class RabbitMqAdapter {
     return absl::OkStatus();
   }
 
-  absl::Status AdaptQueues() {
-    WARREN_ASSIGN_OR_RETURN(const json::array listed,
-                            rabbit_.List("/api/queues?disable_stats=true"));
-    std::map<std::string, json::value> existing;
-    for (const json::value& each : listed) existing[DescribeObject("queue", each)] = each;
+  void AdaptQueues() {
     for (json::value& queue : EditList(all_, "queues")) {
       const std::string subject = DescribeObject("queue", queue);
       AdaptArguments(subject, EditField(queue, "arguments"));
-      const std::string theirs = TextOf(existing[subject], "type");
-      if (!theirs.empty() && theirs != TextOf(queue, "type")) {
-        findings_.Add(kFails, subject,
-                      absl::StrCat("has the type ", theirs, " in RabbitMQ: delete it there"));
-      } else if (!theirs.empty()) {
-        CheckChangedQueue(subject, queue, existing[subject]);
-      }
+      DropRefusedLocators(subject, TextOf(queue, "type"), EditField(queue, "arguments"));
       if (TextOf(queue, "name").starts_with("amq.")) {
         findings_.Add(kDiffers, subject,
                       "is not moved, because RabbitMQ reserves its name: empty it");
       }
     }
-    return absl::OkStatus();
+  }
+
+  // They only choose a node, so the queue can do without them.
+  void DropRefusedLocators(const std::string& subject, const std::string& type,
+                           json::value& arguments) {
+    const auto drop = [&](const char* key) {
+      if (!EraseKey(arguments, key)) return;
+      Lacks(subject, absl::StrCat("this ", key, ": declarations must leave it out"));
+    };
+    const bool is_classic = type == "classic";
+    const bool is_version_3 = rabbit_.IsOlderThan(4, 0);
+    if (is_classic && is_version_3) drop("x-queue-leader-locator");
+    if (!is_classic ||
+        (is_version_3 && !IsMasterLocator(rabbit_, FieldOf(arguments, "x-queue-master-locator"))))
+      drop("x-queue-master-locator");
   }
 
   // Arguments without effect stay, because the applications declare them.

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -29,7 +31,7 @@ constexpr const char* kMirrorKeys[] = {"ha-mode",
                                        "ha-promote-on-shutdown",
                                        "ha-promote-on-failure"};
 constexpr size_t kListedNamesBytesMax = 1000;  // So that `start` can import the pattern again.
-constexpr int64_t kNoByteLimit = (int64_t{1} << 53) - 1;
+constexpr uint64_t kSegmentBytesMax = 3'000'000'000;
 
 // Returns patterns that together match exactly these names.
 std::vector<std::string> PatternsOfNames(const std::vector<std::string>& names) {
@@ -104,6 +106,30 @@ bool AdaptPolicyKeys(const OldCluster& rabbit, const std::string& subject, json:
   return definition.is_object() && !definition.get_object().empty();
 }
 
+bool IsOneOf(const json::value& value, std::initializer_list<std::string_view> texts) {
+  return std::ranges::count(texts, TextOf(value)) > 0;
+}
+
+bool HasValidMirrorMode(const json::value& definition) {
+  const std::string mode = TextOf(definition, "ha-mode");
+  if (mode == "exactly") return CountOf(definition, "ha-params") > 0;
+  if (mode == "nodes") return !ListOf(definition, "ha-params").empty();
+  return mode == "all" && FieldOf(definition, "ha-params").is_null();
+}
+
+// An import into this cluster accepts more values than RabbitMQ does.
+bool AcceptsValue(const OldCluster& rabbit, const json::value& definition, const std::string& key) {
+  const json::value& value = FieldOf(definition, key.c_str());
+  if (key == "queue-master-locator") return IsMasterLocator(rabbit, value);
+  if (key == "stream-max-segment-size-bytes")
+    return CountOf(definition, key.c_str()) <= kSegmentBytesMax;
+  if (!key.starts_with("ha-")) return true;
+  if (!HasValidMirrorMode(definition)) return false;
+  if (key == "ha-sync-mode") return IsOneOf(value, {"manual", "automatic"});
+  if (key == "ha-sync-batch-size") return CountOf(definition, key.c_str()) > 0;
+  return !key.starts_with("ha-promote-") || IsOneOf(value, {"always", "when-synced"});
+}
+
 class PolicyAdapter {
  public:
   PolicyAdapter(const Migration& migration, json::value* definitions, Findings* findings)
@@ -112,11 +138,10 @@ class PolicyAdapter {
         all_(*definitions),
         findings_(*findings) {}
 
-  absl::Status Run(const json::value& theirs) {
+  absl::Status Run() {
     WARREN_RETURN_IF_ERROR(ReadQueuesOfPolicies());
     AdaptSection("policies");
     AdaptSection("parameters");
-    CheckLeftoverLimits(theirs);
     return absl::OkStatus();
   }
 
@@ -164,9 +189,18 @@ class PolicyAdapter {
             "gets a max-length-bytes without effect, so that no other policy takes its place");
         EditField(definition, "max-length-bytes") = kNoByteLimit;
       }
+      CheckValues(subject, definition);
       AdaptTarget(std::move(row), &after);
     }
     EditList(all_, section) = std::move(after);
+  }
+
+  void CheckValues(const std::string& subject, const json::value& definition) {
+    for (const auto& field : definition.get_object()) {
+      if (AcceptsValue(rabbit_, definition, field.key_c_str())) continue;
+      findings_.Add(kFails, subject,
+                    absl::StrCat("RabbitMQ refuses its ", field.key_c_str(), ": change it here"));
+    }
   }
 
   // With the old pattern and apply-to "queues", the policy would reach queues of other types.
@@ -191,28 +225,6 @@ class PolicyAdapter {
       if (i > 0) EditField(row, "name") = ToJsonString(absl::StrCat(name, "-part-", i + 1));
       EditField(PolicyOf(row), "pattern") = ToJsonString(patterns[i]);
       copied->push_back(row);
-    }
-  }
-
-  // A policy that the import does not replace would drop messages that this cluster keeps.
-  void CheckLeftoverLimits(const json::value& theirs) {
-    std::set<std::string> vhosts;
-    for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
-    for (const char* const section : {"policies", "parameters"}) {
-      std::set<std::string> ours;
-      for (const json::value& each : ListOf(all_, section)) ours.insert(DescribeDefinition(each));
-      for (const json::value& each : ListOf(theirs, section)) {
-        if (ours.contains(DescribeDefinition(each)) || !vhosts.contains(TextOf(each, "vhost")))
-          continue;
-        const json::value& keys =
-            FieldOf(IsOperatorPolicy(each) ? FieldOf(each, "value") : each, "definition");
-        for (const char* const key : kDroppingKeys) {
-          if (FieldOf(keys, key).is_null()) continue;
-          findings_.Add(kFails, DescribeDefinition(each),
-                        absl::StrCat("exists only in RabbitMQ, and its ", key,
-                                     " can drop moved messages: clear it there, or set it here"));
-        }
-      }
     }
   }
 
@@ -312,9 +324,14 @@ void AddLack(const OldCluster& rabbit, const std::string& subject, const std::st
                 absl::StrCat("RabbitMQ ", rabbit.version(), " does not have ", what));
 }
 
-absl::Status AdaptPolicies(const Migration& migration, const json::value& theirs,
-                           json::value* definitions, Findings* findings) {
-  return PolicyAdapter(migration, definitions, findings).Run(theirs);
+bool IsMasterLocator(const OldCluster& rabbit, const json::value& value) {
+  return IsOneOf(value, {"min-masters", "client-local", "random"}) ||
+         (TextOf(value) == "balanced" && !rabbit.IsOlderThan(4, 0));
+}
+
+absl::Status AdaptPolicies(const Migration& migration, json::value* definitions,
+                           Findings* findings) {
+  return PolicyAdapter(migration, definitions, findings).Run();
 }
 
 }  // namespace warren::cli

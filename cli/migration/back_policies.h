@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -12,6 +13,7 @@
 namespace warren::cli {
 
 inline constexpr int kNoVersion = 1000;
+inline constexpr int64_t kNoByteLimit = (int64_t{1} << 53) - 1;
 
 // A key of policies and links, or with the prefix "x-" an argument of queues.
 struct NewerKey {
@@ -34,10 +36,13 @@ inline constexpr const char* kDroppingKeys[] = {"message-ttl", "expires", "max-l
 void AddLack(const OldCluster& rabbit, const std::string& subject, const std::string& what,
              Findings* findings);
 
+// Returns whether RabbitMQ accepts the value as a queue-master-locator.
+bool IsMasterLocator(const OldCluster& rabbit, const boost::json::value& value);
+
 // Changes the policies and operator policies so that RabbitMQ accepts them, and gives each queue
-// the same one as this cluster. `theirs` are the definitions of RabbitMQ.
-absl::Status AdaptPolicies(const Migration& migration, const boost::json::value& theirs,
-                           boost::json::value* definitions, Findings* findings);
+// the same one as this cluster.
+absl::Status AdaptPolicies(const Migration& migration, boost::json::value* definitions,
+                           Findings* findings);
 
 // The reverse for the `definitions` of RabbitMQ, so that an import does not replace the policies
 // of this cluster with their adapted copies. Requires: KeepSettings() has named the queues' types.

@@ -19,8 +19,10 @@
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
+#include "cli/migration/leftovers.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/streams.h"
+#include "cli/migration/subscribers.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -99,6 +101,8 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
         kDiffers, absl::StrCat("default operator policy '", name, "'"),
         "start clears it where the old cluster lacks it, and so the differences that it causes");
   }
+  WARREN_RETURN_IF_ERROR(CheckLeftoversHere(migration, all, findings));
+  CheckOrderedQueues(all, findings);
   CheckConnectionLimits(all, findings);
   WARREN_RETURN_IF_ERROR(CheckUsers(migration.call(), all, findings));
   for (const json::value& vhost : ListOf(all, "vhosts")) {
@@ -133,7 +137,7 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
 void CheckQueue(const json::value& queue, Findings* findings) {
   const std::string subject = DescribeObject("queue", queue);
   const json::value& policy = FieldOf(queue, "effective_policy_definition");
-  if (IsTrue(queue, "auto_delete")) {
+  if (IsTrue(queue, "auto_delete") && !TextOf(queue, "name").starts_with("amq.")) {
     findings->Add(
         kDiffers, subject,
         "stays when its last consumer leaves the old cluster; its messages then move here at once");
@@ -175,13 +179,27 @@ absl::StatusOr<uint64_t> ReadMessageBytesMax(Node& node) {
   return number * static_cast<uint64_t>(unit->bytes);
 }
 
+absl::Status CheckStoredBytes(Node& node, const json::array& queues, Findings* findings) {
+  std::map<std::string, uint64_t> backlogs;
+  for (const json::value& queue : queues)
+    backlogs[TextOf(queue, "vhost")] += CountOf(queue, "message_bytes").value_or(0);
+  const auto compare = [&](const api::VhostQuotaUse& row) {
+    const uint64_t backlog = backlogs[row.vhost()];
+    if (row.quota() != "max-stored-bytes" || !row.has_limit() || backlog <= row.limit()) return;
+    findings->Add(kDiffers, absl::StrCat("max-stored-bytes of vhost '", row.vhost(), "'"),
+                  absl::StrCat("is ", row.limit(), " here, but the backlog has ", backlog,
+                               " bytes: raise it, or finish waits until consumers make room"));
+  };
+  return node.Read(&api::VhostAdmin::Stub::ListVhostQuotas, api::ListVhostLimitsRequest(), compare);
+}
+
 absl::Status CheckQueues(const Migration& migration, Findings* findings) {
   WARREN_ASSIGN_OR_RETURN(const uint64_t bytes_max, ReadMessageBytesMax(migration.call().node()));
   WARREN_ASSIGN_OR_RETURN(const json::array queues, migration.old().List("/api/queues"));
   std::map<std::string, int> types;
   for (const json::value& queue : queues) {
-    ++types[IsTrue(queue, "exclusive") ? "exclusive" : TextOf(queue, "type")];
-    if (IsTrue(queue, "exclusive")) continue;
+    if (IsTrue(queue, "exclusive")) continue;  // See CheckSubscribers().
+    ++types[TextOf(queue, "type")];
     CheckQueue(queue, findings);
     if (TextOf(queue, "type") == "stream") {
       const StreamFinding found = CheckStream(migration.old(), queue);
@@ -196,12 +214,11 @@ absl::Status CheckQueues(const Migration& migration, Findings* findings) {
   for (const auto& [type, count] : types) {
     const std::string subject = absl::StrCat(count, " ", type, " queues");
     if (type == "classic" || type == "quorum") findings->Add(kWorks, subject, "");
-    if (type == "exclusive") findings->Add(kDiffers, subject, "end with their connections");
   }
   findings->Add(kDiffers, "message sizes",
                 absl::StrCat("this cluster accepts up to ", bytes_max,
                              " bytes; the old one reports only averages, not its largest message"));
-  return absl::OkStatus();
+  return CheckStoredBytes(migration.call().node(), queues, findings);
 }
 
 absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings) {
@@ -244,6 +261,8 @@ absl::Status CheckMigration(Migration& migration) {
   Findings findings;
   WARREN_RETURN_IF_ERROR(CheckImport(migration, &findings));
   WARREN_RETURN_IF_ERROR(CheckQueues(migration, &findings));
+  WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kIn, &findings));
+  AddDirectReplies(&findings);
   // Without access to a virtual host, which has its own row, the queues cannot be asked.
   if (const absl::Status asked = CheckAutoDeleteQueues(migration, &findings); !asked.ok()) {
     findings.Add(kDiffers, "auto-delete queues", absl::StrCat("are unknown: ", asked.message()));

@@ -114,6 +114,8 @@ absl::Status CompareTypes(const OldCluster& old, const std::vector<api::Queue>& 
 
 }  // namespace
 
+std::string DescribeBinding(const json::value& row) { return Identify("binding", row).first; }
+
 absl::StatusOr<json::value> ReadOwnDefinitions(Call& call) {
   std::string text;
   WARREN_RETURN_IF_ERROR(call.node().Read(

@@ -29,6 +29,9 @@ using EffectivePolicies = std::map<std::pair<std::string, std::string>, boost::j
 absl::StatusOr<ComparedDefinitions> ComparePolicies(const OldCluster& old,
                                                     const EffectivePolicies& here);
 
+// Returns the same text for equal bindings of both clusters. `row` has the format of definitions.
+std::string DescribeBinding(const boost::json::value& row);
+
 // Returns the definitions of this cluster.
 absl::StatusOr<boost::json::value> ReadOwnDefinitions(Call& call);
 

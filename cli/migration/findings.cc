@@ -31,6 +31,15 @@ absl::Status Findings::Print(Output& output) const {
   return absl::FailedPreconditionError(absl::StrCat(failures, " checks have failed"));
 }
 
+absl::Status Findings::RequireNoFailure(const char* heading) const {
+  std::string refused;
+  for (const admin::v1::MigrationFinding& row : rows) {
+    if (row.result() == kFails) absl::StrAppend(&refused, "\n  ", row.subject(), " ", row.detail());
+  }
+  if (refused.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(heading, ":", refused));
+}
+
 void CheckConnectionLimits(const boost::json::value& definitions, Findings* findings) {
   for (const boost::json::value& each : ListOf(definitions, "parameters")) {
     const auto limit = CountOf(FieldOf(each, "value"), "max-connections");
@@ -39,6 +48,22 @@ void CheckConnectionLimits(const boost::json::value& definitions, Findings* find
                   absl::StrCat("allows ", *limit,
                                " connections, and each queue needs one or two for its link in both "
                                "clusters: raise max-connections first, or clients may be refused"));
+  }
+}
+
+void CheckOrderedQueues(const boost::json::value& definitions, Findings* findings) {
+  for (const boost::json::value& queue : ListOf(definitions, "queues")) {
+    if (IsTrue(FieldOf(queue, "arguments"), "x-single-active-consumer")) {
+      findings->Add(kDiffers, DescribeObject("queue", queue),
+                    "can have an active consumer in each cluster if its link reconnects, if "
+                    "consumers have priorities, or if a "
+                    "publisher moves first: move all its consumers together");
+    }
+    if (CountOf(FieldOf(queue, "arguments"), "x-max-priority") > 0) {
+      findings->Add(kDiffers, DescribeObject("queue", queue),
+                    "has priorities, but a message cannot overtake those that have already moved: "
+                    "move its publishers soon after its consumers");
+    }
   }
 }
 

@@ -91,13 +91,15 @@ absl::StatusOr<std::string> DescribeDrain(const Migration& migration) {
 
 absl::StatusOr<bool> DrainAndVerify(const Migration& migration, Proof* proof) {
   WARREN_RETURN_IF_ERROR(CheckFinish(migration));
+  WARREN_RETURN_IF_ERROR(RequireNoLowerLimits(migration, Migration::Direction::kIn));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kDrain));
   WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDrain(migration); }));
   // Now, because the empty auto-delete queues end with their links.
   WARREN_RETURN_IF_ERROR(proof->ReadContinuity());
-  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
-  absl::StatusOr<bool> is_empty = IsEmpty(migration);
+  absl::Status paused = RequireUnused(migration.old());  // A new publisher would need them.
+  if (paused.ok()) paused = migration.SetFlow(Migration::Flow::kPaused);
+  absl::StatusOr<bool> is_empty = paused.ok() ? IsEmpty(migration) : paused;
   // A client may have returned to the old cluster, and consumers here need its messages.
   if (!is_empty.ok()) migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();
   return is_empty;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace warren::cli {
 
@@ -46,6 +47,21 @@ inline boost::json::value& EditField(boost::json::value& object, const char* nam
 inline boost::json::array& EditList(boost::json::value& object, const char* name) {
   boost::json::value& field = EditField(object, name);
   return field.is_array() ? field.get_array() : field.emplace_array();
+}
+
+// RabbitMQ writes an empty table as a list.
+inline boost::json::value ArgumentsOfRow(const boost::json::value& row) {
+  return FieldOf(row, "arguments").is_object() ? FieldOf(row, "arguments")
+                                               : boost::json::value(boost::json::object());
+}
+
+template <typename Keeps>
+void FilterList(boost::json::value& definitions, const char* section, Keeps keeps) {
+  boost::json::array kept;
+  for (boost::json::value& each : EditList(definitions, section)) {
+    if (keeps(each)) kept.push_back(std::move(each));
+  }
+  EditList(definitions, section) = std::move(kept);
 }
 
 // Returns false if `object` has no such field.

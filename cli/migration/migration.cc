@@ -195,8 +195,16 @@ void Migration::SetAborting() {
   is_aborting_ = true;
 }
 
+const char* Migration::DirectionName() const {
+  if (is_aborting_) return "abort";
+  return direction_ == Direction::kBack ? "back" : "in";
+}
+
+absl::Status Migration::RequireUnchanged() const {
+  return RequireDirection(*call_, scope_.vhosts, DirectionName());
+}
+
 json::array Migration::StateParameters() const {
-  const char* const direction = direction_ == Direction::kBack ? "back" : "in";
   json::array vhosts;
   for (const std::string& vhost : scope_.vhosts) vhosts.push_back(ToJsonString(vhost));
   json::array links;
@@ -208,7 +216,7 @@ json::array Migration::StateParameters() const {
                                  {"cluster", old_.name()},
                                  {"is_whole", is_whole_},
                                  {"was_uncounted", was_uncounted_},
-                                 {"direction", is_aborting_ ? "abort" : direction},
+                                 {"direction", DirectionName()},
                                  {"vhosts", vhosts},
                                  {"links", links}});
 }
@@ -293,6 +301,7 @@ absl::StatusOr<std::set<Migration::Flow>> Migration::ReadFlows() const {
 }
 
 absl::Status Migration::SetFlow(Flow flow) const {
+  WARREN_RETURN_IF_ERROR(RequireUnchanged());
   for (const std::string& vhost : scope_.vhosts) {
     WARREN_RETURN_IF_ERROR(IgnoreNotFound(SetParameter(UpstreamParameter(vhost, flow))));
   }
@@ -302,6 +311,7 @@ absl::Status Migration::SetFlow(Flow flow) const {
 absl::Status Migration::SetImportedLinks(Links state) const {
   using ShovelStub = api::ShovelAdmin::Stub;
   using FederationStub = api::FederationAdmin::Stub;
+  WARREN_RETURN_IF_ERROR(RequireUnchanged());
   const bool pauses = state == Links::kPaused;
   for (const Link& link : scope_.links) {
     const auto ask = [&](auto method, auto request) {
@@ -335,6 +345,7 @@ absl::Status Migration::RemoveOwn(const std::string& component) const {
 }
 
 absl::Status Migration::Remove() const {
+  WARREN_RETURN_IF_ERROR(RequireUnchanged());
   WARREN_RETURN_IF_ERROR(RemoveShovels());
   WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
   WARREN_RETURN_IF_ERROR(RemoveState(*call_, scope_.vhosts));
@@ -366,7 +377,7 @@ absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>
     absl::StatusOr<std::string> text = pending();
     if (text.ok() && text->empty()) return absl::OkStatus();
     // Only requests to the node observe the timeout.
-    const absl::Status status = text.ok() ? call_->ReadVhosts().status() : text.status();
+    const absl::Status status = text.ok() ? RequireUnchanged() : text.status();
     if (absl::IsDeadlineExceeded(status) && !shown.empty()) {
       return absl::DeadlineExceededError(absl::StrCat("timed out while waiting for ", shown));
     }

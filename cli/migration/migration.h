@@ -74,7 +74,7 @@ class Migration {
   absl::Status Remove() const;
 
   // Calls `pending` every second until it returns an empty text or an error. Prints each new text.
-  // Ends with the timeout of the call.
+  // Ends with the timeout of the call, or if another step has ended or redirected the migration.
   absl::Status Await(const std::function<absl::StatusOr<std::string>()>& pending) const;
 
   // The part of the state that `start` extends.
@@ -87,6 +87,9 @@ class Migration {
 
  private:
   Migration(Call* call, OldCluster old) : call_(call), old_(std::move(old)) {}
+  const char* DirectionName() const;
+  // A step can wait for long, while the operator runs another one. It must not undo that one.
+  absl::Status RequireUnchanged() const;
   absl::Status RemoveOwn(const std::string& component) const;
   void RemoveOldExchanges() const;
 
@@ -124,13 +127,21 @@ bool IsBacklogAtRisk(const OldCluster& old, const OldQueue& queue);
 absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* findings);
 // Waits until the links keep the auto-delete queues whose consumers will move. Warns if one cannot.
 absl::Status AwaitAutoDeleteQueues(const Migration& migration);
-// Refuses if reversing the links would let RabbitMQ delete a backlog that they cannot move here.
+// Refuses if a link cannot move a backlog here that RabbitMQ would delete without that link.
 absl::Status RequireReversibleLinks(const Migration& migration);
+// Refuses if a queue with messages would drop them sooner in the cluster that they move to.
+absl::Status RequireNoLowerLimits(const Migration& migration, Migration::Direction direction);
+// The same for all queues, in the migration's direction.
+absl::Status CompareLimits(const Migration& migration);
+// Call when the old cluster has got the policies of this one.
+absl::Status RecordCopiedLimits(const Migration& migration);
+// Waits for the links that empty such a queue before they stop.
+absl::Status AwaitStoppingLinks(const Migration& migration);
 // Moves all messages to the old cluster. Requires: the direction is kBack.
 absl::Status ReturnMessages(const Migration& migration);
 // Defines the links of this cluster in the old one, unless they exist there.
 absl::Status CopyLinksBack(Migration& migration);
-// Returns the error with which FinishMigration() would refuse to begin.
+// Returns the error with which FinishMigration() would refuse to begin, apart from lower limits.
 absl::Status CheckFinish(const Migration& migration);
 
 }  // namespace warren::cli

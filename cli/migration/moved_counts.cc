@@ -220,6 +220,22 @@ absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& cou
   return absl::OkStatus();
 }
 
+absl::Status StoreCopiedLimits(const Migration& migration, const MovedCounts& counts) {
+  using Queue = MovedCounts::Queue;
+  bool is_whole = true;
+  for (const std::string& vhost : migration.scope().vhosts) {
+    WARREN_RETURN_IF_ERROR(StoreStepRecord(
+        migration, "limits", vhost,
+        {{"state", "closed"},
+         {"max-length", SelectCounts(counts, vhost, &Queue::max_length, &is_whole)},
+         {"max-length-bytes", SelectCounts(counts, vhost, &Queue::max_length_bytes, &is_whole)}}));
+  }
+  if (!is_whole)
+    migration.call().output().Warn(
+        "too many queues have length limits to record them all: raise a limit in RabbitMQ first");
+  return absl::OkStatus();
+}
+
 absl::Status RemoveMovedCounts(const Migration& migration) {
   WARREN_RETURN_IF_ERROR(ResetStreamCounts(migration));
   WARREN_ASSIGN_OR_RETURN(const MoveRecords records, ReadMoveRecords(migration));

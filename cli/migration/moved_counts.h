@@ -23,6 +23,9 @@ struct MovedCounts {
     uint64_t found = 0;     // If a step has added it to the migration: its identity here.
     uint64_t marked = 0;    // The same, if it could delete itself then and has got its mark.
     uint64_t declared = 0;  // How often links have declared it in the old cluster.
+    // Only for StoreCopiedLimits().
+    uint64_t max_length = 0;
+    uint64_t max_length_bytes = 0;
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
   bool is_exact = true;  // False: more may have moved, because links run or a node has failed.
@@ -39,6 +42,8 @@ absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration);
 absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts);
 // The same for `found` and `marked`. Beyond the limit, the counts are no longer exact.
 absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts);
+// Tells the links at which lengths the old cluster drops messages.
+absl::Status StoreCopiedLimits(const Migration& migration, const MovedCounts& counts);
 absl::Status RemoveMovedCounts(const Migration& migration);
 
 }  // namespace warren::cli

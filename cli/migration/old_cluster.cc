@@ -206,6 +206,16 @@ absl::Status OldCluster::CheckAccess(const std::string& vhost) const {
   return CountReady(vhost, {}).status();
 }
 
+// The list can lack the length of a stream. That is only needed if streams cannot be copied.
+std::optional<uint64_t> OldCluster::ReadTotal(const json::value& queue) const {
+  const std::optional<uint64_t> listed = CountOf(queue, "messages");
+  if (listed || TextOf(queue, "type") != "stream" || !stream_uris_.empty()) return listed;
+  const absl::StatusOr<json::value> one =
+      Get(absl::StrCat("/api/queues/", base::EncodePercent(TextOf(queue, "vhost")), "/",
+                       base::EncodePercent(TextOf(queue, "name"))));
+  return one.ok() ? CountOf(*one, "messages") : std::nullopt;
+}
+
 absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const {
   // With these parameters, RabbitMQ also reports counts if its statistics are disabled.
   WARREN_ASSIGN_OR_RETURN(const json::array listed,
@@ -231,7 +241,7 @@ absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const 
            .ready = counts[i].ready,
            .consumers = counts[i].consumers,
            .unacked = CountOf(*rows[i], "messages_unacknowledged"),
-           .total = CountOf(*rows[i], "messages")});
+           .total = ReadTotal(*rows[i])});
     }
   }
   return queues;

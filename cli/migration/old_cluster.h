@@ -88,6 +88,7 @@ class OldCluster {
 
  private:
   OldCluster() = default;
+  std::optional<uint64_t> ReadTotal(const boost::json::value& queue) const;
   absl::StatusOr<std::vector<ProbedCounts>> CountReady(const std::string& vhost,
                                                        const std::vector<QueueProbe>& queues) const;
 

@@ -19,6 +19,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/streams.h"
+#include "cli/migration/subscribers.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -384,7 +385,10 @@ absl::Status Proof::Conclude() const {
     migration_->SetFlow(Migration::Flow::kOnDemand).IgnoreError();
     return counted;
   }
-  WARREN_ASSIGN_OR_RETURN(const ComparedDefinitions definitions, CompareDefinitions(*migration_));
+  WARREN_ASSIGN_OR_RETURN(ComparedDefinitions definitions, CompareDefinitions(*migration_));
+  WARREN_ASSIGN_OR_RETURN(const auto subscribers, DescribeMovedSubscribers(*migration_));
+  definitions.differences.insert(definitions.differences.end(), subscribers.begin(),
+                                 subscribers.end());
   report.set_compared_definitions(definitions.compared);
   for (const auto& [subject, detail] : definitions.differences) {
     api::MigrationReport::Difference& row = *report.add_differences();

@@ -9,10 +9,13 @@
 #include "cli/migration/continuity.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
+#include "cli/migration/leftovers.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/proof.h"
+#include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"
+#include "cli/migration/subscribers.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -53,15 +56,18 @@ absl::StatusOr<json::array> ParametersToImport(const json::value& definitions,
   return parameters;
 }
 
-absl::Status RequireSafeAutoDeleteQueues(const Migration& migration) {
+// Requires: the scope is not yet extended.
+absl::Status RequireSafeStart(const Migration& migration, const json::value& definitions) {
   Findings findings;
-  WARREN_RETURN_IF_ERROR(CheckAutoDeleteQueues(migration, &findings));
-  std::string refused;
+  WARREN_RETURN_IF_ERROR(CheckLeftoversHere(migration, definitions, &findings));
+  CheckOrderedQueues(definitions, &findings);
+  WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kIn, &findings));
   for (const api::MigrationFinding& row : findings.rows) {
-    if (row.result() == kFails) absl::StrAppend(&refused, "\n  ", row.subject(), " ", row.detail());
+    if (row.result() == kDiffers)
+      migration.call().output().Warn(absl::StrCat(row.subject(), " ", row.detail()));
   }
-  if (refused.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("nothing was changed:", refused));
+  WARREN_RETURN_IF_ERROR(CheckAutoDeleteQueues(migration, &findings));
+  return findings.RequireNoFailure("nothing was changed");
 }
 
 }  // namespace
@@ -83,14 +89,15 @@ absl::Status StartMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &definitions));
   WARREN_RETURN_IF_ERROR(RestorePolicies(migration, &definitions));
   WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
+  for (const json::value& each : ListOf(definitions, "vhosts"))
+    WARREN_RETURN_IF_ERROR(migration.old().CheckAccess(TextOf(each, "name")));
+  WARREN_RETURN_IF_ERROR(RequireSafeStart(migration, definitions));
   json::array upstreams;
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     const std::string vhost = TextOf(each, "name");
-    WARREN_RETURN_IF_ERROR(migration.old().CheckAccess(vhost));
     migration.scope().vhosts.insert(vhost);
     upstreams.push_back(migration.UpstreamParameter(vhost, Migration::Flow::kOnDemand));
   }
-  WARREN_RETURN_IF_ERROR(RequireSafeAutoDeleteQueues(migration));
   WARREN_ASSIGN_OR_RETURN(json::array parameters, ParametersToImport(definitions, &migration));
   parameters.insert(parameters.end(), upstreams.begin(), upstreams.end());
   json::array globals = TransferableGlobals(definitions);
@@ -104,12 +111,13 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
+  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, migration.old().name(), definitions));
   Continuity::Watch(migration, definitions, linked);
   Proof::RecordTotals(migration, Proof::Way::kIn);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kIn, StreamExtent::kToNow));
   call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),
-                                    "'; move the consumers, then the publishers"));
+                                    "'; move the consumers, then the publishers", kMoveTogether));
   return absl::OkStatus();
 }
 

@@ -10,6 +10,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/streams.h"
+#include "cli/migration/subscribers.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -52,6 +53,18 @@ absl::Status AddOldConsumers(const OldCluster& old, QueueRows* rows) {
   return absl::OkStatus();
 }
 
+void WarnOfTwoActiveConsumers(const Migration& migration, const api::Queue& queue,
+                              const api::MigratedQueue& row) {
+  const uint64_t links = migration.direction() == Migration::Direction::kBack ? 1 : 0;
+  if (row.consumers() <= links || row.old_consumers().empty()) return;
+  boost::system::error_code ignored;
+  if (!IsTrue(json::parse(queue.arguments().text(), ignored), "x-single-active-consumer")) return;
+  migration.call().output().Warn(
+      absl::StrCat(Describe("queue", queue.vhost(), queue.name()),
+                   " has consumers in both clusters, and each can have an active one if the link "
+                   "reconnects: move the remaining ones"));
+}
+
 absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
   for (const api::Queue& queue : queues) {
@@ -59,6 +72,7 @@ absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
     if (row == rows->end()) continue;
     if (queue.has_messages()) row->second.set_messages(queue.messages());
     if (queue.has_consumers()) row->second.set_consumers(queue.consumers());
+    WarnOfTwoActiveConsumers(migration, queue, row->second);
   }
   const auto add_link = [rows](const api::FederationLink& link) {
     const auto row = rows->find({link.vhost(), link.queue()});
@@ -68,6 +82,16 @@ absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
   };
   return migration.call().node().Read(&api::FederationAdmin::Stub::ListFederationLinks,
                                       api::ListFederationLinksRequest(), add_link);
+}
+
+void WarnOfStrandedMessages(const QueueRows& rows, Output* output) {
+  for (const auto& [key, row] : rows) {
+    if (row.messages() == 0 || row.consumers() > 0 || row.old_consumers().empty()) continue;
+    if (row.link() == "none") continue;  // A stream.
+    output->Warn(absl::StrCat(Describe("queue", key.first, key.second),
+                              " has messages here, but consumers only in the old cluster, which do "
+                              "not get them: move a consumer here, or run migrate back"));
+  }
 }
 
 void ShowStreamProgress(const StreamProgresses& streams, Output* output) {
@@ -111,19 +135,27 @@ absl::Status ShowFlow(const Migration& migration) {
   return absl::OkStatus();
 }
 
-absl::Status AdviseOnFinish(const Migration& migration, const StreamProgresses& streams) {
+absl::Status AdviseOnFinish(const Migration& migration, const StreamProgresses& streams,
+                            const absl::Status& limits) {
   WARREN_RETURN_IF_ERROR(ShowFlow(migration));
   const char* const step = migration.is_aborting() ? "abort" : "finish";
   const Call& call = migration.call();
   const bool is_back = migration.direction() == Migration::Direction::kBack;
   absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
   if (is_back) ready.Update(RequireMerged(migration));
+  if (ready.ok() && !limits.ok()) ready = RequireNoLowerLimits(migration, migration.direction());
   ready.Update(CheckStreamsForFinish(call, streams));
   if (absl::IsFailedPrecondition(ready)) {
     call.output().Remark(absl::StrCat(step, " would refuse: ", ready.message()));
     return absl::OkStatus();
   }
   WARREN_RETURN_IF_ERROR(ready);
+  if (!is_back && !migration.old().List("/api/consumers").ok()) {
+    call.output().Remark(
+        absl::StrCat("without statistics, clients of user '", migration.old().user(),
+                     "' look like links. If the old cluster has none, run migrate finish"));
+    return absl::OkStatus();
+  }
   call.output().Remark(absl::StrCat(is_back ? "this" : "the old",
                                     " cluster has no clients: run migrate ", step,
                                     call.Has("vhost") ? " --vhost " + call.vhost() : ""));
@@ -152,9 +184,13 @@ absl::Status ShowMigration(Migration& migration) {
       ColumnsOf({.name = "", .help = "", .row = api::MigratedQueue::descriptor()}, {}));
   for (const auto& [key, row] : rows) output.AddRow(row);
   output.EndRows("the old cluster has no queues");
+  if (!returns) WarnOfStrandedMessages(rows, &output);
+  WarnOfSubscribers(migration);
   ShowStreamProgress(streams, &output);
   WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, way));
-  return output.WritesText() ? AdviseOnFinish(migration, streams) : absl::OkStatus();
+  const absl::Status limits = CompareLimits(migration);
+  if (!limits.ok()) output.Warn(std::string(limits.message()));
+  return output.WritesText() ? AdviseOnFinish(migration, streams, limits) : absl::OkStatus();
 }
 
 }  // namespace warren::cli

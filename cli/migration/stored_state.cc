@@ -21,14 +21,17 @@ namespace json = boost::json;
 using Records = std::map<std::string, json::value>;
 
 constexpr char kRecordPrefix[] = "warren-migration of ";
+constexpr char kCopiedUsersPrefix[] = "warren-migration-users of ";
 
-std::string RecordNameOf(const std::string& vhost) {
+std::string NameWith(const char* prefix, const std::string& name) {
   constexpr size_t kBytesMax = 200;  // Leaves room for the prefix in a name of 255 bytes.
-  if (vhost.size() <= kBytesMax) return kRecordPrefix + vhost;
+  if (name.size() <= kBytesMax) return prefix + name;
   size_t end = kBytesMax;
-  while (end > 0 && (static_cast<uint8_t>(vhost[end]) & 0xC0) == 0x80) --end;  // Within UTF-8.
-  return absl::StrCat(kRecordPrefix, vhost.substr(0, end), " ", base::Crc32c(vhost));
+  while (end > 0 && (static_cast<uint8_t>(name[end]) & 0xC0) == 0x80) --end;  // Within UTF-8.
+  return absl::StrCat(prefix, name.substr(0, end), " ", base::Crc32c(name));
 }
+
+std::string RecordNameOf(const std::string& vhost) { return NameWith(kRecordPrefix, vhost); }
 
 // By their names. The record of an older version is the first.
 absl::StatusOr<Records> ReadRecords(Call& call) {
@@ -57,9 +60,7 @@ json::value PartOfRecord(const json::value& record, const std::set<std::string>&
   return part;
 }
 
-}  // namespace
-
-absl::StatusOr<json::value> ReadState(Call& call) {
+absl::StatusOr<Records> ReadRecordsByVhost(Call& call) {
   WARREN_ASSIGN_OR_RETURN(const Records records, ReadRecords(call));
   Records by_vhost;
   for (const auto& [name, record] : records) {
@@ -72,6 +73,28 @@ absl::StatusOr<json::value> ReadState(Call& call) {
       part["is_old"] = name == kMigrationName;
     }
   }
+  return by_vhost;
+}
+
+}  // namespace
+
+absl::Status RequireDirection(Call& call, const std::set<std::string>& vhosts,
+                              std::string_view direction) {
+  WARREN_ASSIGN_OR_RETURN(const Records by_vhost, ReadRecordsByVhost(call));
+  for (const std::string& vhost : vhosts) {
+    const auto found = by_vhost.find(vhost);
+    const bool has_ended = found == by_vhost.end();
+    const std::string stored = has_ended ? "" : TextOf(found->second, "direction");
+    if (!has_ended && (stored.empty() ? "in" : stored) == direction) continue;
+    return absl::AbortedError(absl::StrCat(
+        "another migrate command has ", has_ended ? "ended" : "redirected",
+        " the migration of vhost '", vhost, "' meanwhile, so this one stops. Run migrate status"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<json::value> ReadState(Call& call) {
+  WARREN_ASSIGN_OR_RETURN(const Records by_vhost, ReadRecordsByVhost(call));
   json::value state;
   for (const auto& [vhost, part] : by_vhost) {
     if (state.is_null()) {
@@ -109,6 +132,31 @@ json::array SplitState(const json::value& state) {
                                       {"value", PartOfRecord(state, {TextOf(vhost)})}});
   }
   return parameters;
+}
+
+absl::StatusOr<std::set<std::string>> ReadCopiedUsers(Call& call, const std::string& cluster) {
+  std::set<std::string> users;
+  const auto add = [&](const api::GlobalParameter& row) {
+    if (row.name() != NameWith(kCopiedUsersPrefix, cluster)) return;
+    boost::system::error_code ignored;
+    const json::value record = json::parse(row.value().text(), ignored);
+    for (const json::value& each : ListOf(record, "users")) users.insert(TextOf(each));
+  };
+  WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
+                                          api::ListGlobalParametersRequest(), add));
+  return users;
+}
+
+absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
+                            const json::value& definitions) {
+  WARREN_ASSIGN_OR_RETURN(std::set<std::string> users, ReadCopiedUsers(call, cluster));
+  const size_t known = users.size();
+  for (const json::value& each : ListOf(definitions, "users")) users.insert(TextOf(each, "name"));
+  if (users.size() == known) return absl::OkStatus();
+  json::array names;
+  for (const std::string& user : users) names.push_back(ToJsonString(user));
+  return StoreGlobal(call, json::object{{"name", NameWith(kCopiedUsersPrefix, cluster)},
+                                        {"value", json::object{{"users", std::move(names)}}}});
 }
 
 absl::Status StoreGlobal(Call& call, const json::value& parameter) {

@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 
@@ -19,8 +20,18 @@ namespace warren::cli {
 // Returns FAILED_PRECONDITION if they differ in their cluster or direction.
 absl::StatusOr<boost::json::value> ReadState(Call& call);
 
+// Returns ABORTED unless each of these virtual hosts is being migrated in this direction.
+absl::Status RequireDirection(Call& call, const std::set<std::string>& vhosts,
+                              std::string_view direction);
+
 // Returns a global parameter for each virtual host of `state`, in the format of definitions.
 boost::json::array SplitState(const boost::json::value& state);
+
+// The users that migrations have copied to or from `cluster`. This record outlasts a migration, so
+// that a later one can tell a deleted user from one that only the destination has ever had.
+absl::StatusOr<std::set<std::string>> ReadCopiedUsers(Call& call, const std::string& cluster);
+absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
+                            const boost::json::value& definitions);
 
 absl::Status StoreGlobal(Call& call, const boost::json::value& parameter);
 absl::Status ClearGlobal(Call& call, const std::string& name);

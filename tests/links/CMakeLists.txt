@@ -23,6 +23,16 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(moved_streams PROPERTIES TIMEOUT 600 LABELS scenarios)
   set_tests_properties(federation shovels migration PROPERTIES TIMEOUT 600 LABELS scenarios)
+  add_test(NAME moved_subscribers
+    COMMAND Python3::Interpreter -m tests.links.moved_subscribers --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME moved_consumers
+    COMMAND Python3::Interpreter -m tests.links.moved_consumers --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME changed_definitions
+    COMMAND Python3::Interpreter -m tests.links.changed_definitions --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(moved_subscribers moved_consumers changed_definitions PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME migration_control
     COMMAND Python3::Interpreter -m tests.links.migration_control --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -72,7 +72,7 @@ class MigrationTest(LinkTest):
 
     def assert_cleaned_up(self):
         names = [*self.parameters(), *(row["name"] for row in self.new.rows("list_global_parameters"))]
-        self.assertEqual([name for name in names if "migration" in name], [])
+        self.assertEqual([name for name in names if "migration" in name and "-users of " not in name], [])
         self.assertIn("no migration is in progress", self.migrate("status", code=69).stderr)
 
     def await_clients_gone(self):

@@ -66,6 +66,23 @@ class ControlTest(migration.MigrationTest):
             self.assertIn("has received 1 messages", finish.result().stderr)
         self.assertFalse(self.is_paused("warren-migration"))
 
+    def test_a_finish_that_waits_does_not_undo_a_later_abort(self):
+        self.api("POST", "definitions", {"queues": [queue("orders", max_length=1, overflow="reject-publish")]})
+        self.fill(self.old, "orders", [b"old"])
+        self.migrate("start")
+        self.fill(self.new, "orders", [b"new"])
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            finish = pool.submit(self.new.attempt, "migrate", "finish")
+            await_that(lambda: "drain" in self.parameters()["warren-migration"]["all-queues"], "finish waits for room")
+            abort = pool.submit(self.migrate, "abort")
+            await_that(lambda: "move-out" in self.parameters()["warren-migration"]["all-queues"], "abort has begun")
+            bodies = set()
+            await_that(lambda: bodies.update(self.drain(self.old, "orders")) or len(bodies) == 2, "both have returned")
+            abort.result()
+            self.assertIn("another migrate command has", finish.result().stderr)
+        self.assert_cleaned_up()
+
     def test_a_migration_of_an_older_version_is_protected_and_can_end(self):
         self.new.ctl("import_definitions", stdin=json.dumps(user("maker", "policymaker", "/")))
         port = self.old.api("GET", "/overview")[1]["listeners"]
@@ -120,7 +137,7 @@ class ControlTest(migration.MigrationTest):
                                          "policies": [policy("same", {"max-length": 9})]})
         self.new.ctl("add_user", "maker", "another-password")
         self.new.ctl("set_policy", "local", "^short$", '{"max-length": 1}')
-        findings = self.findings(code=0)
+        findings = self.findings(code=69)
         self.assertIn(("differs", "effective policy of queue 'short' in vhost '/'"), findings)
         self.assertNotIn(("differs", "effective policy of queue 'same' in vhost '/'"), findings)
         self.assertIn(("differs", "user 'maker'"), findings)
@@ -196,10 +213,11 @@ class ControlTest(migration.MigrationTest):
         self.assertNotIn("tenant", self.new.ctl("list_users"))
         self.new.ctl("set_policy", "local", "^short$", '{"max-length": 1}')
         self.assertIn("is still connected", self.migrate("finish", code=69).stderr)
-        await_that(lambda: "run migrate finish" in self.migrate("status", "--vhost", "/").stdout, "no clients in /")
+        await_that(lambda: "run migrate finish" in self.migrate("status", "--vhost", "/", "--accept-differences").stdout,
+                   "no clients in /")
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "report.json"
 
-        ended = self.migrate("finish", "--vhost", "/", "--report", str(file), "--delete-user")
+        ended = self.migrate("finish", "--vhost", "/", "--report", str(file), "--delete-user", "--accept-differences")
 
         self.assertNotIn("can be stopped", ended.stdout)
         report = json.loads(file.read_text())

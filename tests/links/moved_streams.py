@@ -86,6 +86,15 @@ class StreamsTest(migration.MigrationTest):
         self.assertIn(b"streams are copied", follow.stdout.readline())
         return follow
 
+    def test_a_copy_stops_at_the_quota(self):
+        bodies = [b"%0200d" % number for number in range(60)]
+        self.publish(self.old, bodies)
+        self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 5000}')
+        self.assertIn("quota max-stored-bytes (5000)", self.migrate("start", code=69).stderr)
+        self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 100000}')
+        self.migrate("start")
+        self.assert_content(self.new, bodies)
+
     def test_follow_copies_new_messages_and_offsets_once(self):
         self.publish(self.old, BODIES[:4])
         self.migrate("start")

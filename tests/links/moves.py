@@ -227,6 +227,22 @@ class MoveTest(MigrationTest):
         self.assertEqual(re.findall(r"does not have the quota (\S+)", shown), ["max-stored-bytes", "max-message-rate"])
         self.assertEqual(self.api("GET", "vhost-limits"), [{"vhost": "/", "value": {"max-queues": 900}}])
 
+    def check_back_names_values_that_rabbitmq_refuses(self):
+        refused = {"locator": {"queue-master-locator": "odd"}, "segment": {"stream-max-segment-size-bytes": 4 * 10**9}}
+        if self.migrate("back", "--check").stdout.count("RabbitMQ 3."):
+            refused |= {"mode": {"ha-mode": "exactly"}, "sync": {"ha-mode": "all", "ha-sync-mode": "odd"}}
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "policies": [policy(name, keys) for name, keys in refused.items()],
+            "exchanges": [{**exchange("void"), "arguments": {"a": None}}],
+            "queues": [queue("led", queue_leader_locator="balanced"), queue("old", "quorum", queue_master_locator="random")]}))
+        rows = json.loads(self.migrate("back", "--check", "--formatter", "json", code=69).stdout)
+        self.assertEqual({row["subject"].split("'")[1] for row in rows if row["result"] == "fails"}, {*refused, "void"})
+
+        for name in refused:
+            self.new.ctl("clear_policy", name)
+        self.connect(self.new).ask("exchange.delete", {"exchange": "void"})
+        self.assertIn("does not have this x-queue-master-locator", self.migrate("back").stdout)
+
 
 class WarrenTest(MoveTest):
     def setUp(self):
@@ -324,29 +340,6 @@ class WarrenTest(MoveTest):
         self.migrate("abort")
         self.assertEqual(self.drain(self.old, "q"), [b"1"])
 
-    def test_back_refuses_limits_that_only_the_old_cluster_has(self):
-        self.api("POST", "definitions", {"queues": [queue("q", max_length=2), queue("same", max_length=2)],
-                                         "policies": [policy("brief", {"message-ttl": 1}), policy("same", {"expires": 99999})]})
-        self.old.ctl("set_operator_policy", "cap", "^q$", '{"max-length": 2}')
-        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q"), queue("same", max_length=2)],
-                                                             "policies": [policy("same", {"expires": 99999})]}))
-        rows = json.loads(self.migrate("back", "--formatter", "json", code=69).stdout)
-        self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
-                         {f"{name} in vhost '/'" for name in ("queue 'q'", "policy 'brief'", "operator_policy 'cap'")})
-
-    def test_back_refuses_revoked_permissions_and_changed_exchanges_and_queues(self):
-        login = {"users": [{"name": "left", "password": "left-password", "tags": []}]}
-        self.api("POST", "definitions", {
-            **login, "permissions": [{"user": "left", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
-            "exchanges": [exchange(name) for name in ("changed", "same", "deleted")], "queues": [queue("q")]})
-        self.new.ctl("import_definitions", stdin=json.dumps({
-            **login, "exchanges": [{**exchange("changed"), "type": "direct"}, exchange("same")],
-            "queues": [queue("q", dead_letter_exchange="same")]}))
-        rows = json.loads(self.migrate("back", "--formatter", "json", code=69).stdout)
-        self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
-                         {f"{name} in vhost '/'" for name in ("permission of 'left'", "exchange 'changed'", "queue 'q'")})
-        self.assertIn("exchange 'deleted' in vhost '/'", [row["subject"] for row in rows])
-
     def test_back_gives_no_queue_the_policy_of_another(self):
         self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
         self.new.ctl("import_definitions", stdin=json.dumps({
@@ -373,6 +366,10 @@ class WarrenTest(MoveTest):
 
     def test_back_leaves_out_quotas(self):
         self.check_back_leaves_out_quotas()
+
+    def test_back_names_values_that_rabbitmq_refuses(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
+        self.check_back_names_values_that_rabbitmq_refuses()
 
     def test_the_checks_name_limits_and_operator_policies_that_are_in_the_way(self):
         self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
@@ -422,6 +419,9 @@ class RabbitMqTest(MoveTest):
 
     def setUp(self):
         self.await_api()
+        self.api("DELETE", "vhosts/%2F")  # `back` would refuse the policies of earlier tests.
+        self.api("PUT", "vhosts/%2F", {})
+        self.api("PUT", f"permissions/%2F/{USER}", {"configure": ".*", "write": ".*", "read": ".*"})
         self.new = self.start_node("new", NEW_SETTINGS)
 
     def test_messages_stay_as_they_are(self):
@@ -453,6 +453,16 @@ class RabbitMqTest(MoveTest):
     def test_an_expired_queue_gets_its_bindings_again(self):
         self.addCleanup(self.old.api, "DELETE", "/queues/%2F/session")
         self.check_an_expired_queue_gets_its_bindings_again()
+
+    def test_back_names_values_that_rabbitmq_refuses(self):
+        for name in ("led", "old"):
+            self.addCleanup(self.old.api, "DELETE", f"/queues/%2F/{name}")
+        self.check_back_names_values_that_rabbitmq_refuses()
+
+    def test_finish_accepts_an_empty_stream_without_its_plugin(self):
+        self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
+        self.migrate("start")
+        self.migrate("finish", "--timeout", "60")
 
     def test_back_names_the_plugin_that_a_policy_needs(self):
         await_that(lambda: self.api("GET", "nodes")[0].get("enabled_plugins"), "RabbitMQ has its first statistics")

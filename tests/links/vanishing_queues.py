@@ -2,10 +2,11 @@
 
 import contextlib
 import json
+import subprocess
 import tempfile
 import time
 
-from tests.harness import runner
+from tests.harness import programs, runner
 from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
@@ -360,7 +361,7 @@ class RabbitMqTest(WarrenTest):
         self.migrate("abort")
         self.assertEqual(len(bodies - set(self.drain(self.old, "held"))), 1)  # The consumer has it.
 
-    def test_a_link_that_will_be_blocked_is_not_reversed(self):
+    def test_a_link_that_will_be_blocked_keeps_its_backlog_during_abort(self):
         bodies = {b"%01000d" % number for number in range(900)}
         self.new.ctl("set_vhost_limits", '{"max-stored-bytes": 600000, "max-message-rate": 50}')
         self.api("POST", "definitions", {"queues": [queue("held", auto_delete=True)]})
@@ -369,9 +370,16 @@ class RabbitMqTest(WarrenTest):
         self.fill(self.old, "held", sorted(bodies))
         first.close()
 
-        self.assertIn("would delete the auto-delete queue 'held'", self.migrate("abort", code=69).stderr)
+        # It refuses if the link is blocked already, and otherwise waits for it.
+        with subprocess.Popen([programs.path("warrenctl"), "-n", self.new.data, "migrate", "abort"], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as abort:
+            said = abort.stdout.readline()
+            abort.kill()
+        self.assertIn("would delete the auto-delete queue 'held'", said)
+        await_that(lambda: "max-stored-bytes" in self.status()["held"]["link"], "the link is blocked")
 
         self.new.ctl("clear_vhost_limits")
+        await_that(lambda: "max-stored-bytes" not in self.new.ctl("federation_status", "error"), "the link has room")
         self.migrate("abort")
         self.assertEqual(set(self.drain(self.old, "held")), bodies)
 

@@ -32,7 +32,7 @@ MAY_INCLUDE = {
     "management": _LINKED + ["operations"],
     "server": _LINKED + ["protocols", "operations", "management"],
     "backup": _NODE + ["broker"],
-    "cli": ["base", "proto", "amqp", "net", "backup", "stream", "protocols"],
+    "cli": ["base", "proto", "amqp", "net", "cluster", "backup", "stream", "protocols"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],

@@ -1,0 +1,180 @@
+"""Migrations between clusters whose definitions differ in ways that an import does not correct."""
+
+import json
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.links.migration import policy, queue
+from tests.links.moves import MoveTest, exchange
+
+LOGIN = {"name": "left", "password": "left-password", "tags": []}
+UNCHANGED = queue("same", max_length=2), policy("same", {"expires": 99999}), exchange("same")
+EARLIER = {
+    "users": [LOGIN, {**LOGIN, "name": "deleted"}],
+    "permissions": [{"user": "left", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
+    "queues": [UNCHANGED[0], queue("limited", max_length=2), queue("routed"), queue("typed")],
+    "policies": [UNCHANGED[1], policy("brief", {"message-ttl": 1})],
+    "exchanges": [UNCHANGED[2], exchange("changed"), exchange("deleted")]}
+PRESENT = {
+    "users": [LOGIN],
+    "queues": [UNCHANGED[0], queue("limited"), queue("routed", dead_letter_exchange="same"), queue("typed", "quorum")],
+    "policies": [UNCHANGED[1]],
+    "exchanges": [UNCHANGED[2], {**exchange("changed"), "type": "direct"}]}
+HARMFUL = {f"{name} in vhost '/'" for name in (
+    "permission of 'left'", "queue 'limited'", "queue 'routed'", "queue 'typed'", "policy 'brief'",
+    "operator_policy 'cap'", "exchange 'changed'")}
+
+
+class WarrenTest(MoveTest):
+    def setUp(self):
+        self.old = self.start_node("old", management=True)
+        self.new = self.start_node("new")
+
+    def assert_refused(self, step, source, destination):
+        source.ctl("import_definitions", stdin=json.dumps(PRESENT))
+        destination.ctl("import_definitions", stdin=json.dumps(EARLIER))
+        destination.ctl("set_operator_policy", "cap", "^limited$", '{"max-length": 2}')
+        rows = json.loads(self.migrate(step, "--formatter", "json", code=69).stdout)
+        self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"}, HARMFUL)
+        self.assertLessEqual({"exchange 'deleted' in vhost '/'", "user 'deleted'"}, {row["subject"] for row in rows})
+
+    def test_back_refuses_earlier_definitions(self):
+        self.assert_refused("back", self.new, self.old)
+
+    def test_start_refuses_earlier_definitions(self):
+        self.assert_refused("check", self.old, self.new)
+        self.assertIn("queue 'limited'", self.migrate("start", code=69).stderr)
+        self.assert_cleaned_up()
+        self.assertIn("user 'deleted'", self.migrate("start", "--accept-differences").stderr)
+
+    def test_back_refuses_policies_between_which_rabbitmq_may_choose(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "queues": [queue(name) for name in ("orders", "ranked", "other")],
+            "policies": [policy("orders", {"max-length": 100}), {**policy("ranked", {"max-length": 100}), "priority": 1},
+                         {**policy("standard", {"max-length": 2}), "pattern": ""}]}))
+        rows = json.loads(self.migrate("back", "--formatter", "json", code=69).stdout)
+        self.assertEqual([row["subject"] for row in rows if row["result"] == "fails"], ["queue 'orders' in vhost '/'"])
+
+    def test_a_deleted_user_must_not_keep_its_login(self):
+        self.api("POST", "definitions", {key: EARLIER[key] for key in ("users", "permissions")})
+        self.new.ctl("add_user", "local", "local-password")
+        self.migrate("start")
+        self.migrate("abort")
+        self.old.ctl("delete_user", "left")
+        self.assertIn("'left' was deleted", self.migrate("start", code=69).stderr)
+        self.assertIn("permission of 'left'", self.migrate("start", "--vhost", "/", code=69).stderr)
+        self.new.ctl("delete_user", "left")
+        self.migrate("start")
+        self.new.ctl("delete_user", "deleted")
+        self.assertIn("was deleted", self.migrate("back", "--vhost", "/", code=69).stdout)
+
+    def test_start_does_not_undo_a_revocation(self):
+        self.api("POST", "definitions", {"users": [{**LOGIN, "tags": ["administrator"]}]})
+        self.migrate("start")
+        self.new.ctl("set_user_tags", "left")
+        self.assertIn("would get more tags", self.migrate("start", code=69).stderr)
+        self.new.ctl("delete_user", "left")
+        self.assertIn("would return", self.migrate("start", code=69).stderr)
+
+    def lift_a_limit(self, step, source, limit):
+        """Returns the bodies of a backlog that the other cluster has no room for."""
+        bodies = [b"%02d" % number for number in range(100)]
+        self.api("POST", "definitions", {"queues": [queue("q")], "policies": [policy("q", limit)]})
+        self.migrate("start")
+        self.connect(source)
+        self.migrate(step)
+        source.ctl("set_policy", "q", "^q$", json.dumps(dict.fromkeys(limit, 1000)))
+        self.assertIn("has a lower max-length", self.migrate("status").stderr)
+        self.new.restart()
+        self.fill(source, "q", bodies)
+        return bodies
+
+    def assert_receives(self, consumer, bodies):
+        for body in bodies:
+            delivery = self.receive(consumer)
+            self.assertEqual(delivery.body, body)
+            consumer.say("basic.ack", {"delivery-tag": delivery.fields["delivery-tag"]})
+
+    def assert_backlog_waits_for_equal_limits(self, step, source, destination):
+        bodies = self.lift_a_limit(step, source, {"max-length": 10})
+        consumer = self.consume(destination, "q", prefetch=1)
+        await_that(lambda: "exceeds the max-length of 10" in self.migrate("status").stdout, "the link explains")
+        self.connect(source)
+        self.migrate(step)
+        self.assert_receives(consumer, bodies)
+
+    def test_a_backlog_waits_for_a_higher_limit_here(self):
+        self.assert_backlog_waits_for_equal_limits("start", self.old, self.new)
+
+    def test_a_backlog_waits_for_a_higher_limit_on_its_way_back(self):
+        self.assert_backlog_waits_for_equal_limits("back", self.new, self.old)
+
+    def test_a_backlog_passes_a_lower_limit_in_bytes(self):
+        bodies = self.lift_a_limit("start", self.old, {"max-length-bytes": 40})
+        consumer = self.consume(self.new, "q", prefetch=1)
+        await_that(lambda: "waits for room" in self.migrate("status").stdout, "the link waits")
+        self.assert_receives(consumer, bodies)
+
+    def test_returned_messages_pass_a_lower_limit(self):
+        bodies = self.lift_a_limit("start", self.old, {"max-length": 50})
+        first = self.consume(self.old, "q", prefetch=len(bodies))
+        self.assertEqual([self.receive(first).body for _ in bodies], bodies)
+        moved = self.consume(self.new, "q", prefetch=1)
+        await_that(lambda: len(self.old.rows("list_consumers")) == 2, "the link consumes")
+        first.close()
+        await_that(lambda: "waits for room" in self.migrate("status").stdout, "the link waits")
+        self.assert_receives(moved, bodies)
+
+    def start_short_queue(self, **arguments):
+        """Returns a function that makes the queue busy, drains the node of its link, and returns whether the link goes on."""
+        self.api("POST", "definitions", {"queues": [queue("q", max_length=5, **arguments)]})
+        self.migrate("start")
+
+        def lingers():
+            self.new.ctl("revive")
+            moved = self.consume(self.new, "q")
+            for body in (b"1", b"2", b"3"):
+                self.fill(self.old, "q", [body])
+                self.assert_receives(moved, [body])
+            moved.close()
+            self.new.attempt("drain", "--timeout", "2")
+            return "for the next link" in self.new.ctl("federation_status")
+        return lingers
+
+    def test_the_link_of_a_busy_short_queue_waits_for_its_successor(self):
+        await_that(self.start_short_queue(), "the link goes on")  # Repeated, because that lasts only some seconds.
+        self.fill(self.old, "q", [b"has no consumer here"])
+        await_that(lambda: "for the next link" not in self.new.ctl("federation_status"), "the link has stopped")
+        self.assertEqual(self.drain(self.old, "q"), [b"has no consumer here"])
+
+    def test_two_links_never_serve_a_single_active_consumer(self):
+        self.assertFalse(self.start_short_queue(single_active_consumer=True)())
+
+    def test_finish_compares_the_limit_of_an_empty_queue(self):
+        self.api("POST", "definitions", {"queues": [queue("q"), queue("retry")], "policies": [policy("q", {"max-length": 2})]})
+        self.migrate("start")
+        self.old.ctl("clear_policy", "q")
+        self.fill(self.old, "retry", [b"may return to q"])
+        await_that(lambda: "has a lower max-length" in self.migrate("finish", code=69).stderr, "the client has left")
+
+    def assert_refused_after_a_raise(self, step, source, destination):
+        bodies = [b"%d" % number for number in range(20)]
+        raised = ("set_policy", "--priority", "5", "raised", "^q$", '{"max-length": 100}')
+        self.api("POST", "definitions", {"queues": [queue("q")], "policies": [policy("q", {"max-length": 2})]})
+        self.migrate("start")
+        source.ctl(*raised)
+        self.fill(source, "q", bodies)
+        await_that(lambda: "has a lower max-length" in self.migrate(step, code=69).stderr, "the client has left")
+        destination.ctl(*raised)
+        self.migrate(step)
+        self.assertEqual(self.drain(destination, "q"), bodies)
+
+    def test_finish_refuses_a_limit_that_was_raised_since_start(self):
+        self.assert_refused_after_a_raise("finish", self.old, self.new)
+
+    def test_abort_refuses_a_limit_that_was_raised_since_start(self):
+        self.assert_refused_after_a_raise("abort", self.new, self.old)
+
+
+if __name__ == "__main__":
+    runner.main()
