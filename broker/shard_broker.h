@@ -192,7 +192,7 @@ class ShardBroker {
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
   void Defer(absl::AnyInvocable<void()> task);
   void OnChanges(const std::vector<cluster::Change>& changes);
-  void DeleteIfUnused(const cluster::Queue& queue);
+  void DeleteIfUnused(replication::GroupId group, DeleteConditions conditions);
   void AnswerDeadLetters(replication::GroupId group, queue::ConfirmDeadLetters answers);
   void BeginNodeTasks();
   template <typename Task>  // Calls task(ShardBroker&) on each shard's thread.

@@ -148,7 +148,7 @@ void ShardBroker::OnUnused(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr || !queue->auto_delete) return;
   if (IsMigrating(*topology_->Current(), *queue) && MayHaveMessages(shard_->Find(group))) return;
-  DeleteIfUnused(*queue);
+  DeleteIfUnused(group, {.if_unused = true});
 }
 
 // A restored directory may have lost the last uses of a queue, and messages that only the standby
@@ -170,13 +170,14 @@ void ShardBroker::OnExpired(GroupId group) {
                          queue->is_on_disk() &&
                          queue->standby_mode != cluster::StandbyMode::kExcluded;
   // The first news may be from before the start.
-  if (!is_copied || lag.coverage().TimeOf(group) > lag.known_since()) DeleteIfUnused(*queue);
+  if (!is_copied || lag.coverage().TimeOf(group) > lag.known_since())
+    DeleteIfUnused(group, {.if_unused = true, .if_expired = true});
 }
 
-void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
+void ShardBroker::DeleteIfUnused(GroupId group, DeleteConditions conditions) {
   shared_->node->Post(shared_->catalog->shard(),
-                      [reconciler = shared_->reconciler, group = queue.group](Shard&) {
-                        reconciler->DeleteIfUnused(group);
+                      [reconciler = shared_->reconciler, group, conditions](Shard&) {
+                        reconciler->DeleteIfUnused(group, conditions);
                       });
 }
 

@@ -224,6 +224,8 @@ struct Remove {
   bool if_empty = false;
   // Like `if_empty`, but messages in any state count. Not in AMQP. Requires protocol version 9.
   bool if_no_messages = false;
+  // Refuses as "in use" unless the queue is still expired. Requires protocol version 10.
+  bool if_expired = false;
   friend bool operator==(const Remove&, const Remove&) = default;
 };
 // The queue was redeclared, which counts as use (QueueConfig::expires).

@@ -80,7 +80,7 @@ void Fields(Io& io, For<Io, Purge>& command) {
 }
 template <typename Io>
 void Fields(Io& io, For<Io, Remove>& command) {
-  io.Flags(command.if_unused, command.if_empty, command.if_no_messages);
+  io.Flags(command.if_unused, command.if_empty, command.if_no_messages, command.if_expired);
 }
 template <typename Io>
 void Fields(Io& io, For<Io, Upgrade>& command) {

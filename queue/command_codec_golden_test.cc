@@ -162,6 +162,7 @@ TEST(QueueCommandGoldenTest, TheQueueAsAWhole) {
   ExpectBytes(Remove{.if_unused = true, .if_empty = false}, "01 10 01");
   ExpectBytes(Remove{.if_unused = false, .if_empty = true}, "01 10 02");
   ExpectBytes(Remove{.if_empty = true, .if_no_messages = true}, "01 10 06");
+  ExpectBytes(Remove{.if_unused = true, .if_expired = true}, "01 10 09");
   ExpectBytes(Touch(), "01 11");
   ExpectBytes(Tick(), "01 12");
   ExpectBytes(Upgrade{300}, "01 14 ac02");

@@ -58,7 +58,8 @@ void QueueState::On(const CancelDelayed& command) {
 }
 
 void QueueState::On(const Remove& command) {
-  if (command.if_unused && consumers_.attached() > 0) {
+  if ((command.if_unused && consumers_.attached() > 0) ||
+      (command.if_expired && !IsQueueExpired())) {
     effects_->remove = RemoveResult::kInUse;
     return;
   }

@@ -124,6 +124,7 @@ class QueueState {
   void MakeDelayedAvailable();
   void ExpireReady();
   void ExpireQueue();
+  bool IsQueueExpired() const;
   bool IsUsedByLeases() const;
   std::optional<Time> QueueExpiresAt() const;
 

@@ -96,6 +96,10 @@ std::optional<Time> QueueState::QueueExpiresAt() const {
   return expiry_reported_ == Time() ? due : std::max(due, After(expiry_reported_, kExpiryRepeat));
 }
 
+bool QueueState::IsQueueExpired() const {
+  return QueueExpiresAt() && After(last_used_, *config_.expires) <= now_;
+}
+
 void QueueState::ExpireQueue() {
   const std::optional<Time> due = QueueExpiresAt();
   if (!due || *due > now_) return;

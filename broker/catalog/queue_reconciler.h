@@ -108,7 +108,7 @@ class QueueReconciler final : public CatalogListener {
   void Delete(const std::shared_ptr<const cluster::Queue>& queue, DeleteConditions conditions,
               DeletedFn done, const std::string& acting_user = {});
   // Call when the group reports that it has expired or has lost its last consumer.
-  void DeleteIfUnused(cluster::GroupId group);
+  void DeleteIfUnused(cluster::GroupId group, DeleteConditions conditions = {.if_unused = true});
 
   // Sets the members of the declarations among the steps, with their homes spread over the nodes.
   void PlaceAll(std::vector<cluster::Step>* steps) const;

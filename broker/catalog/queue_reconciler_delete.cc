@@ -87,12 +87,14 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
   // RabbitMQ refuses if-empty for quorum queues, and so keeps their unacknowledged messages.
   const bool keeps_all = conditions.if_no_messages ||
                          (conditions.if_empty && queue->type == cluster::QueueType::kQuorum);
+  const uint32_t protocol = platform_.shard->protocol();
   platform_.shard->Ask(
       queue->group, queue->members,
-      queue::Remove{.if_unused = conditions.if_unused,
-                    .if_empty = conditions.if_empty,
-                    .if_no_messages = keeps_all && platform_.shard->protocol() >=
-                                                       replication::kProtocolMirroredQueues},
+      queue::Remove{
+          .if_unused = conditions.if_unused,
+          .if_empty = conditions.if_empty,
+          .if_no_messages = keeps_all && protocol >= replication::kProtocolMirroredQueues,
+          .if_expired = conditions.if_expired && protocol >= replication::kProtocolTenants},
       is_conditional ? kConditionalDeleteTimeout : kDeleteTimeout,
       [this, queue, is_conditional, acting_user, history = std::move(history),
        done = std::move(done)](const replication::Reply& reply) mutable {
@@ -141,14 +143,15 @@ void QueueReconciler::DeleteRecord(const QueuePointer& queue, std::optional<uint
   platform_.catalog->SubmitHere(command, std::move(answer), acting_user);
 }
 
-void QueueReconciler::DeleteIfUnused(GroupId group) {
+void QueueReconciler::DeleteIfUnused(GroupId group, DeleteConditions conditions) {
   const QueuePointer* queue = queues_.FindRecord(group);
   if (queue == nullptr || !started_) return;
-  const auto remove = [this, group](const cluster::Outcome& outcome) {
+  const auto remove = [this, group, conditions](const cluster::Outcome& outcome) {
     const QueuePointer* const record = queues_.FindRecord(group);
     if (record == nullptr) return;
     const bool is_refused = outcome.error || platform_.catalog->CannotDelete(**record);
-    if (!is_refused) return Delete(*record, {.if_unused = true, .if_empty = false}, nullptr);
+    if (!is_refused) return Delete(*record, conditions, nullptr);
+    if (conditions.if_expired) return;  // The queue reports its expiry again.
     if (platform_.catalog->catalog()->state().site()->ServesClients()) to_delete_.push_back(group);
   };
   // A switchover disconnects the consumers, which then return on the other site. This node may not

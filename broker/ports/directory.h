@@ -47,6 +47,7 @@ struct DeleteConditions {
   bool if_empty = false;
   // Messages in any state count. Only with `if_empty`, and only from protocol version 9 on.
   bool if_no_messages = false;
+  bool if_expired = false;  // Only with `if_unused`, and only from protocol version 10 on.
 };
 
 // Called by connections on their shard. Each call is answered exactly once, later, on the same

@@ -114,9 +114,9 @@ std::string Say(const queue::CancelDelayed& command) {
   return text;
 }
 std::string Say(const queue::Remove& command) {
-  return fmt::format("Remove{}{}{}", command.if_unused ? " if-unused" : "",
-                     command.if_empty ? " if-empty" : "",
-                     command.if_no_messages ? " if-no-messages" : "");
+  return fmt::format(
+      "Remove{}{}{}{}", command.if_unused ? " if-unused" : "", command.if_empty ? " if-empty" : "",
+      command.if_no_messages ? " if-no-messages" : "", command.if_expired ? " if-expired" : "");
 }
 std::string Say(const queue::Touch&) { return "Touch"; }
 std::string Say(const queue::Tick&) { return "Tick"; }

@@ -147,7 +147,8 @@ queue::Command Driver::Draw(Act act) {
     case Act::kRemove:
       return queue::Remove{.if_unused = !rng_.OneIn(8),
                            .if_empty = !rng_.OneIn(8),
-                           .if_no_messages = index_.value() % 2 == 0};
+                           .if_no_messages = index_.value() % 2 == 0,
+                           .if_expired = index_.value() % 3 == 0};
     case Act::kTouch:
       return queue::Touch{};
     case Act::kTick:

@@ -333,7 +333,9 @@ void Model::Do(const queue::CancelDelayed& command) {
 }
 
 void Model::Do(const queue::Remove& command) {
-  if (command.if_unused && !IsUnused()) {
+  const bool is_expired =
+      QueueExpiresAt().has_value() && Later(last_use_, *config_.expires) <= now_;
+  if ((command.if_unused && !IsUnused()) || (command.if_expired && !is_expired)) {
     effects_->remove = queue::RemoveResult::kInUse;
     return;
   }

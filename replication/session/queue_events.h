@@ -30,6 +30,7 @@ class QueueEvents {
  public:
   virtual ~QueueEvents() = default;
   // The queue was unused for QueueConfig::expires. Repeated every 10 s until it is deleted or used.
+  // It may be used meanwhile, so delete it with queue::Remove and `if_expired`.
   virtual void OnQueueExpired(GroupId group) = 0;
   // The last consumer has left. Another one may have come since, so delete the queue with
   // queue::Remove and `if_unused`. Not called for a consumer that this leader has never served.

@@ -204,13 +204,7 @@ class QueueLeader {
     bool is_granted = false;  // The sender treats the queue as deleted.
   };
   std::optional<Removal> removal_;
-  struct Expiry {  // Was reported, so a removal may follow.
-    raft::Index entry;
-    raft::LogTime at;
-  };
-  std::optional<Expiry> expiry_;
-  raft::Index touched_after_;  // The entry before the last Touch that was requested.
-  raft::Index proposed_;       // The last entries.
+  raft::Index proposed_;  // The last entries.
   raft::Index applied_;
   base::Ring<Peek> peeks_;
   bool is_removed_ = false;  // An applied entry has deleted the queue.

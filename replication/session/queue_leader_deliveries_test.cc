@@ -267,7 +267,7 @@ TEST(QueueLeaderEventsTest, DeclarationAfterTheExpiryKeepsTheQueue) {
   Ears sinks;
   QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
   queue::QueueConfig config;
-  config.expires = queue::kSecond;
+  config.expires = 60 * queue::kSecond;
   ASSERT_TRUE(replica.Restore(QueueReplica::InitialState(config)).ok());
   replica.StartLeading(raft::Term(1));
   const auto ask = [&](const Question& what) {
@@ -286,9 +286,11 @@ TEST(QueueLeaderEventsTest, DeclarationAfterTheExpiryKeepsTheQueue) {
   ask(queue::Touch());
   expire();
   ask(queue::Touch());
-  EXPECT_EQ(ask(queue::Remove{.if_unused = true}), absl::StatusCode::kFailedPrecondition);
+  group.now = group.now + 30 * queue::kSecond;
+  const queue::Remove late{.if_unused = true, .if_expired = true};
+  EXPECT_EQ(ask(late), absl::StatusCode::kFailedPrecondition);
   expire();
-  EXPECT_EQ(ask(queue::Remove{.if_unused = true}), absl::StatusCode::kOk);
+  EXPECT_EQ(ask(late), absl::StatusCode::kOk);
 }
 
 TEST(QueueLeaderEventsTest, OnlyTheLastConsumerIsReported) {

@@ -212,10 +212,7 @@ void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
 
 void QueueLeader::ReportUse(const queue::Command& command, const queue::Effects& effects) {
   if (sinks_.events == nullptr) return;
-  if (effects.queue_expired) {
-    expiry_ = {.entry = applied_, .at = group_->Clock()};
-    sinks_.events->OnQueueExpired(group_->group());
-  }
+  if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
   if (effects.departures.delivery_limit > 0) {
     sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
   }

@@ -15,8 +15,6 @@ namespace {
 constexpr uint64_t kRemovalStallMaxUs = 20'000'000;
 // Senders repeat a delayed removal within a second, so a request after this time is a new one.
 constexpr uint64_t kRemovalPauseMaxUs = 3'000'000;
-// A removal with if_unused is attributed to an expiry that was reported at most so long ago.
-constexpr uint64_t kExpiryRemovesWithinUs = 5'000'000;
 
 std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, uint64_t place) {
   const std::optional<queue::OrderKey> key = LeasedKeyAt(place);
@@ -59,23 +57,19 @@ bool QueueLeader::IsEnding() const {
 }
 
 std::optional<Reply> QueueLeader::WhyNotRemoveNow(const queue::Remove& remove) {
-  Reply reply;
-  // A client has declared the queue after its expiry, and may have published since.
-  if (remove.if_unused && expiry_ && touched_after_ >= expiry_->entry &&
-      group_->Clock() < expiry_->at + kExpiryRemovesWithinUs) {
-    expiry_.reset();
-    reply.code = absl::StatusCode::kFailedPrecondition;
-    reply.text = "in use";
-    return reply;
-  }
+  // Older versions lack `if_expired`, so a delay would let clients use a queue that is then
+  // deleted.
+  const bool is_upgraded = group_->protocol() >= kProtocolTenants;
+  if (!is_upgraded && remove.if_unused && machine_->config().expires) return std::nullopt;
   if (!DelaysRemoval()) return std::nullopt;
+  Reply reply;
   reply.code = absl::StatusCode::kResourceExhausted;  // The request is repeated at once.
   reply.text = "is publishing its last dead letters";
   // Only the machine can tell that no message arrives between the check and the removal.
   const queue::Counts counts = machine_->GetCounts();
-  const bool needs_machine =
-      remove.if_empty || remove.if_no_messages || (remove.if_unused && counts.consumers > 0);
-  if (needs_machine || !removal_->awaited || group_->protocol() < kProtocolTenants) return reply;
+  const bool needs_machine = remove.if_empty || remove.if_no_messages || remove.if_expired ||
+                             (remove.if_unused && counts.consumers > 0);
+  if (needs_machine || !removal_->awaited || !is_upgraded) return reply;
   removal_->is_granted = true;
   reply.code = absl::StatusCode::kCancelled;
   reply.answer = Counted{counts.ready};
@@ -111,7 +105,6 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
   } else if (auto* purge = std::get_if<queue::Purge>(&request.what)) {
     propose(*purge);
   } else if (auto* touch = std::get_if<queue::Touch>(&request.what)) {
-    touched_after_ = proposed_ + batch_.size();
     propose(*touch);
   } else if (auto* cancel = std::get_if<queue::CancelDelayed>(&request.what)) {
     propose(*cancel);

@@ -94,7 +94,7 @@ class QueueReplica final : public StateMachine {
   void ConfirmDeadLetters(queue::ConfirmDeadLetters answers);
 
   base::IntervalSet NeededEntries() const;  // Image::live, without the cost of the state.
-  size_t CountPendingLetters() const;       // That the leader has not passed to the sink yet.
+  size_t CountPendingLetters() const;       // At-most-once letters that the sink has yet to get.
   const queue::Machine& machine() const { return machine_; }
   queue::Machine& mutable_machine() { return machine_; }  // Requires: it has no group.
   // Number of entries that this version cannot decode. They have no effect.
