@@ -165,7 +165,7 @@ TEST(QueueLeaderDeadLetterTest, DeadLettersStayInTheLogUntilThereIsRoom) {
   EXPECT_FALSE(replica.HasClaims());
 }
 
-TEST(QueueLeaderDeadLetterTest, RemovalStopsWaitingIfNoLetterLeaves) {
+TEST(QueueLeaderDeadLetterTest, RemovalWaitsUntilTheLettersHaveHadTheirTurn) {
   FakeGroup group;
   Sink sink;
   sink.has_room = false;
@@ -179,10 +179,13 @@ TEST(QueueLeaderDeadLetterTest, RemovalStopsWaitingIfNoLetterLeaves) {
   group.cluster_protocol = kProtocolMirroredQueues;
   EXPECT_EQ(remove(), absl::StatusCode::kResourceExhausted);
   group.cluster_protocol = kProtocolTenants;
-  for (int second = 0; second < 20; ++second) {
+  for (int second = 0; second < 100; ++second) {
     EXPECT_EQ(remove(), absl::StatusCode::kCancelled);
     group.now = group.now + queue::kSecond;
   }
+  sink.has_room = true;
+  PassDeadline(replica, group);
+  group.Commit(replica);
   EXPECT_EQ(remove(), absl::StatusCode::kOk);
 }
 

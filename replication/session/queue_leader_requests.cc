@@ -10,8 +10,8 @@
 namespace warren::replication {
 namespace {
 
-// A removal proceeds if no dead letter has left for so long. The sink needs less time to pass over
-// targets that do not answer.
+// A removal proceeds if no dead letter has left for so long, unless at-most-once letters only wait
+// for their turn. The sink needs less time to pass over targets that do not answer.
 constexpr uint64_t kRemovalStallMaxUs = 20'000'000;
 // Senders repeat a delayed removal within a second, so a request after this time is a new one.
 constexpr uint64_t kRemovalPauseMaxUs = 3'000'000;
@@ -36,17 +36,22 @@ void QueueLeader::Answer(const Asker& asker, Reply reply) {
 // later are not awaited, because publishers could then prevent the deletion.
 bool QueueLeader::DelaysRemoval() {
   const raft::LogTime now = group_->Clock();
-  if (!removal_ || now > removal_->asked_at + kRemovalPauseMaxUs)
+  if (!removal_)
     removal_ = Removal{.after = proposed_ + batch_.size(), .asked_at = now, .moved_at = now};
   Removal& removal = *removal_;
-  removal.asked_at = now;
+  if (now > std::exchange(removal.asked_at, now) + kRemovalPauseMaxUs) {
+    removal.after = proposed_ + batch_.size();
+    if (!std::exchange(removal.awaited, std::nullopt)) removal.moved_at = now;
+    removal.is_granted = false;
+  }
   if (std::exchange(removal.passed, dead_letters_passed_) != dead_letters_passed_)
     removal.moved_at = now;
   const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
                           machine_->GetCounts().leased > 0 && applied_ < removal.after;
   if (!removal.awaited && !may_reject) removal.awaited = removal.passed + dead_letters_.size();
   const bool is_pending = !removal.awaited || removal.passed < *removal.awaited;
-  if (is_pending && now < removal.moved_at + kRemovalStallMaxUs) return true;
+  const bool awaits_turn = unkept_letters_ > 0 && !reader_.HasFailed();
+  if (is_pending && (awaits_turn || now < removal.moved_at + kRemovalStallMaxUs)) return true;
   removal_.reset();
   return false;
 }
