@@ -227,8 +227,7 @@ class ShardBroker {
   std::unique_ptr<FlowSource> flow_source_;
   std::unique_ptr<QuotaMeter> quota_meter_;
   VhostPublishers dead_letters_;
-  uint64_t handed_over_version_ = 0;  // Of the site, when a switchover last found no letters here.
-  bool serves_ = false;               // The catalog and the groups are reconciled.
+  bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.
   absl::btree_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
   // Deleted queues whose groups may still have dead letters.

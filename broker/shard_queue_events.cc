@@ -56,12 +56,8 @@ QueuePointer ShardBroker::FindQueueOrEnding(GroupId group) const {
 }
 
 // At-most-once letters have left their queues, so the standby gets them only in their targets.
-// Messages may go on expiring, so it is enough that the shard has caught up once.
 bool ShardBroker::HasLettersToHandOver() {
-  const std::shared_ptr<const Topology> topology = topology_->Current();
-  const cluster::Site& site = topology->site();
-  if (site.role != cluster::SiteRole::kHandingOver || site.version == handed_over_version_)
-    return false;
+  if (topology_->Current()->site().role != cluster::SiteRole::kHandingOver) return false;
   bool has_any = dead_letters_.IsBusy();
   shard_->ForEachGroup([&](const replication::Group& group) {
     const uint64_t letters = PendingLettersOf(group);
@@ -71,7 +67,6 @@ bool ShardBroker::HasLettersToHandOver() {
     logger_.Info("standby.switchover_awaits_letters",
                  {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
   });
-  if (!has_any) handed_over_version_ = site.version;
   return has_any;
 }
 

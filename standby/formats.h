@@ -142,8 +142,8 @@ struct ShardReport {
   Cursor cursor{};
   bool is_whole = false;
   bool holds_confirms = false;
-  bool serves_clients = true;
-  bool is_quiet = false;  // It serves none, and their last commands have been executed.
+  bool serves_clients = true;  // Or has dead letters that a switchover must wait for.
+  bool is_quiet = false;       // It serves none, and their last commands have been executed.
   std::vector<ReplicaRow> replicas{};
   std::vector<QueueDigest> digests{};
 };

@@ -13,6 +13,7 @@
 
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/sites/quiescence.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/send_window.h"
@@ -59,8 +60,7 @@ class FlowGateway {
     std::vector<standby::NodeReport> of_catalog{};
     std::vector<standby::QueueDigest> digests{};
     bool is_complete = true;  // All nodes that run have answered.
-    bool has_clients = false;
-    bool is_quiet = true;
+    Quiescence::BusyShards busy{};
     std::optional<raft::Index> catalog_head{};      // Set when all answers are here.
     std::optional<cluster::SiteCut> standby_cut{};  // When it began. Only for the flow of copies.
   };
@@ -94,7 +94,7 @@ class FlowGateway {
   struct Switchover {
     enum class Phase : uint8_t { kClosing, kDraining, kComparing, kAwaitingReady, kHandingOver };
     uint64_t site_version = 0;  // Of the record with the role kHandingOver.
-    base::MonotonicTime began;
+    Quiescence quiescence{};
     Phase phase = Phase::kClosing;
     raft::LogTime quiet_at{};
     int safe_rounds = 0;  // That began later.

@@ -46,7 +46,7 @@ void FlowGateway::TryBeginSwitchover() {
   site.role = SiteRole::kHandingOver;
   site.switchover_timeout =
       static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Microseconds(timeout - waited), 1));
-  switchover_ = {.site_version = site.version + 1, .began = context_.shard->Now()};
+  switchover_ = {.site_version = site.version + 1};
   context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
     if (!status.ok())
       reader_.fail(absl::StrCat("the active site could not begin: ", status.message()));
@@ -62,8 +62,8 @@ void FlowGateway::AdvanceSwitchover(const Polling& poll) {
     return reader_.fail("the switchover took too long, so the active site continues");
   if (work.phase == Phase::kClosing) {
     const absl::Duration patience = kLastCommandsTake * context_.shard->timeout_factor();
-    const bool is_quiet = poll.is_quiet || poll.began - work.began > patience;
-    if (!poll.is_complete || poll.has_clients || !is_quiet) return;
+    if (poll.is_complete) work.quiescence.OnPoll(poll.busy, poll.began, patience);
+    if (!work.quiescence.is_reached()) return;
     work.phase = Phase::kDraining;
     work.quiet_at = poll.time;
   } else if (work.phase == Phase::kDraining) {
