@@ -71,6 +71,10 @@ void FlowGateway::OnAnswer(NodeId from, standby::Note note) {
   if (auto* const read = std::get_if<standby::ReadAnswer>(&note)) OnRead(std::move(*read));
 }
 
+bool FlowGateway::MustRecordStandby() const {
+  return is_for_standby() && context_.site().runs_alone && cut_ && cut_->incomplete.empty();
+}
+
 void FlowGateway::Tick() {
   const base::MonotonicTime now = context_.shard->Now();
   // The reader then tries another node.
@@ -92,8 +96,8 @@ void FlowGateway::Tick() {
     return true;
   });
   if (is_slow) read_timeout_.OnTimeout();
-  if (switchover_request_) return TryBeginSwitchover();
-  if (is_for_standby() && context_.site().runs_alone && cut_ && cut_->incomplete.empty()) {
+  if (switchover_request_) TryBeginSwitchover();
+  if (!switchover_ && MustRecordStandby()) {
     cluster::Site site = context_.site();
     site.runs_alone = false;
     context_.Put(std::move(site));

@@ -102,6 +102,7 @@ class FlowGateway {
     std::map<GroupId, raft::Index> sent{};  // For cluster::Site::handed_over.
   };
 
+  bool MustRecordStandby() const;  // It is complete for the first time since a failover.
   bool has_coverage() const {
     return is_for_standby() &&
            context_.shard->protocol() >= replication::kProtocolUpgradingMachines;

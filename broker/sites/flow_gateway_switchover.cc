@@ -32,12 +32,13 @@ void FlowGateway::OnHandOver(const standby::HandOver& request) {
   TryBeginSwitchover();
 }
 
-// The first cuts of a flow or of a new queue are incomplete. Clients are served meanwhile.
+// The first cuts of a flow or of a new queue are incomplete, and any change of the site's record
+// would end the switchover. So the request waits for both, while clients are served.
 void FlowGateway::TryBeginSwitchover() {
   const absl::Duration timeout = switchover_request_->timeout;
   const absl::Duration waited = context_.shard->Now() - switchover_request_->at;
   const bool is_complete = cut_ && !LacksQueues(*cut_, context_.state());
-  if (!is_complete && waited < timeout / 4) return;
+  if ((!is_complete || MustRecordStandby()) && waited < timeout / 4) return;
   switchover_request_.reset();
   cluster::Site site = context_.site();
   if (switchover_ || site.role != SiteRole::kActive)

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import subprocess
+import time
 import unittest
 
 from tests.harness import programs
@@ -67,6 +68,24 @@ class LostLinkTest(LinkTest):
         sites.exchange_roles()
         sites.await_copy()
         self.assertEqual(bodies_of(take(west, "q")), numbers(10))
+
+    def test_a_switchover_can_follow_a_rejoin_at_once(self):
+        sites, link = self.start()
+        east, west = sites.east, sites.west
+        sites.pair()
+        sites.failover()
+        east.await_status(role="replaced")
+        delays = [1.5]
+
+        def delay_once():
+            """Gives the active site time to record its new standby during the switchover."""
+            if delays and role_of(west) == "handing_over":
+                time.sleep(delays.pop())
+            return False
+        link.cut_when(delay_once)
+        await_that(lambda: east.node.attempt("standby", "rejoin", east.node.folder / "saved").returncode == 0, "east rejoins")
+        sites.await_copy()
+        sites.switchover()
 
     def test_a_switchover_waits_for_a_complete_cut(self):
         sites, link = self.start(3, 1)
