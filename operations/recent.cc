@@ -368,6 +368,10 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   PutRoomOfTenMinutes(*of_node, &recent);
   const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
   PutSamples(*samples, &recent);
+  // A queue may have got members since, which do not vote yet.
+  if (!samples->empty() &&
+      samples->back()->topology_version != context.broker.topology()->version())
+    recent.clear_led_groups();
   if (!samples->empty() && context.broker.topology()->site().ServesClients())
     context.reporter.known_heads().Put(context, *samples->back(), &recent);
   WARREN_RETURN_IF_ERROR(ReportSiteLink(context, question, report));

@@ -81,6 +81,7 @@ struct Sample {
     uint64_t consumers = 0;
     absl::Duration oldest_age{};  // Of the ready messages.
   };
+  uint64_t topology_version = 0;                               // When the sample began.
   absl::flat_hash_map<cluster::GroupId, QueueLengths> queues;  // Queues whose leader is this node.
   absl::flat_hash_map<cluster::GroupId, broker::QueueTraffic> traffic;  // Of this node's clients.
   struct Traffic {

@@ -88,6 +88,7 @@ void Statistics::TakeSample() {
   Sample sample;
   const int64_t interval = absl::ToInt64Seconds(kInterval);
   sample.time = absl::FromUnixSeconds(absl::ToUnixSeconds(clock_.WallNow()) / interval * interval);
+  sample.topology_version = broker_.topology()->version();
   sample.load = load_meter_.Measure();
   sample.totals = broker_.Collect();
   std::vector<uint64_t> ages;
