@@ -14,7 +14,6 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/policy_ties.h"
-#include "cli/migration/stored_state.h"
 
 namespace warren::cli {
 namespace {
@@ -112,6 +111,12 @@ void Leftovers::FailToChange(const std::string& subject, const std::string& diff
                              " when it is no longer needed"));
 }
 
+// After `finish`, only this cluster is maintained; RabbitMQ may have been installed again.
+void Leftovers::FailToRestore(const std::string& subject, const std::string& detail) {
+  if (!is_inbound_ && !migration_.is_started()) return findings_.Add(kDiffers, subject, detail);
+  Fail(subject, absl::StrCat(detail, ": make the same change in both"));
+}
+
 bool Leftovers::IsMoved(const json::value& row) const {
   const std::string vhost = TextOf(row, "vhost");  // Users have none.
   return (vhost.empty() || vhosts_.contains(vhost)) &&
@@ -127,12 +132,14 @@ absl::Status Leftovers::NameDeleted(const json::value& destination) {
     for (const auto& [subject, row] : IndexRows(kind, destination)) {
       if (wanted.contains(subject) || !IsMoved(*row)) continue;
       if (kind == "user" && TextOf(*row, "name") == user_) continue;
-      if (kind == "user" && copied.contains(TextOf(*row, "name"))) continue;
+      if (kind == "user" && copied.names.contains(TextOf(*row, "name"))) continue;
       findings_.Add(kDiffers, subject, absl::StrCat("exists only in ", place_, ", and stays"));
     }
   }
-  CheckPermissions(destination, copied);
-  return copied.empty() ? absl::OkStatus() : CheckCopiedUsers(copied);
+  CheckRevoked("permission", destination, copied);
+  CheckRevoked("topic permission", destination, copied);
+  CheckPermissions(destination, copied.names);
+  return copied.names.empty() ? absl::OkStatus() : CheckCopiedUsers(copied.names);
 }
 
 // Users belong to the whole cluster, so a step for one vhost compares all of them.
@@ -159,14 +166,28 @@ absl::Status Leftovers::CheckCopiedUsers(const std::set<std::string>& copied) {
     const std::string detail = returns
                                    ? absl::StrCat("was deleted in ", place_, ", and would return")
                                    : absl::StrCat("would get more tags in ", place_);
-    // After `finish`, only this cluster is maintained; RabbitMQ may have been installed again.
-    if (!is_inbound_ && !migration_.is_started()) {
-      findings_.Add(kDiffers, subject, detail);
-    } else {
-      Fail(subject, absl::StrCat(detail, ": make the same change in both"));
-    }
+    FailToRestore(subject, detail);
   }
   return absl::OkStatus();
+}
+
+void Leftovers::CheckRevoked(const std::string& kind, const json::value& destination,
+                             const CopiedUsers& copied) {
+  const auto existing = IndexRows(kind, destination);
+  const std::set<std::string> vhosts = VhostsIn(destination);
+  for (const auto& [subject, row] : IndexRows(kind, source_)) {
+    const std::string user = TextOf(*row, "user");
+    if (!copied.names.contains(user) || !vhosts.contains(TextOf(*row, "vhost"))) continue;
+    const auto found = existing.find(subject);
+    if (found != existing.end() && *found->second == *row) continue;
+    if (user != user_ && copied.HasCopied(*row)) {
+      FailToRestore(subject,
+                    absl::StrCat("was changed or cleared in ", place_, ", and would return"));
+    } else {
+      findings_.Add(kDiffers, subject,
+                    absl::StrCat("is missing or different in ", place_, ", and is copied"));
+    }
+  }
 }
 
 // The import would give a user its present password, and leave it a revoked permission.
@@ -174,15 +195,6 @@ void Leftovers::CheckPermissions(const json::value& destination,
                                  std::set<std::string> shared_users) {
   const auto wanted = IndexRows("permission", source_);
   const auto existing = IndexRows("permission", destination);
-  const std::set<std::string> vhosts = VhostsIn(destination);
-  for (const auto& [subject, row] : wanted) {
-    if (!shared_users.contains(TextOf(*row, "user")) || !vhosts.contains(TextOf(*row, "vhost")))
-      continue;
-    const auto found = existing.find(subject);
-    if (found == existing.end() || *found->second != *row)
-      findings_.Add(kDiffers, subject,
-                    absl::StrCat("is missing or different in ", place_, ", and is copied"));
-  }
   for (const json::value& user : ListOf(source_, "users"))
     shared_users.insert(TextOf(user, "name"));
   for (const auto& [subject, row] : existing) {

@@ -9,6 +9,7 @@
 
 #include "cli/migration/findings.h"
 #include "cli/migration/migration.h"
+#include "cli/migration/stored_state.h"
 
 namespace warren::cli {
 
@@ -35,6 +36,9 @@ class Leftovers {
  private:
   void Fail(const std::string& subject, const std::string& detail);
   void FailToChange(const std::string& subject, const std::string& difference);
+  void FailToRestore(const std::string& subject, const std::string& detail);
+  void CheckRevoked(const std::string& kind, const boost::json::value& destination,
+                    const CopiedUsers& copied);
   absl::Status CheckCopiedUsers(const std::set<std::string>& copied);
   void CheckPermissions(const boost::json::value& destination, std::set<std::string> shared_users);
   void CompareFlags(const std::string& subject, const boost::json::value& wanted,

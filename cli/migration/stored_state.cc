@@ -33,6 +33,20 @@ std::string NameWith(const char* prefix, const std::string& name) {
 
 std::string RecordNameOf(const std::string& vhost) { return NameWith(kRecordPrefix, vhost); }
 
+std::string ChecksumOf(const json::value& row, std::initializer_list<const char*> fields) {
+  json::array values;
+  for (const char* const field : fields) values.push_back(FieldOf(row, field));
+  return absl::StrCat(absl::Hex(base::Crc32c(json::serialize(values))));
+}
+
+std::string OwnerChecksum(const json::value& permission) {
+  return ChecksumOf(permission, {"user", "vhost", "exchange"});
+}
+
+std::string PatternsChecksum(const json::value& permission) {
+  return ChecksumOf(permission, {"configure", "write", "read"});
+}
+
 // By their names. The record of an older version is the first.
 absl::StatusOr<Records> ReadRecords(Call& call) {
   Records records;
@@ -134,13 +148,20 @@ json::array SplitState(const json::value& state) {
   return parameters;
 }
 
-absl::StatusOr<std::set<std::string>> ReadCopiedUsers(Call& call, const std::string& cluster) {
-  std::set<std::string> users;
+bool CopiedUsers::HasCopied(const json::value& permission) const {
+  const json::value* const patterns = permissions.if_contains(OwnerChecksum(permission));
+  return patterns != nullptr && TextOf(*patterns) == PatternsChecksum(permission);
+}
+
+absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster) {
+  CopiedUsers users;
   const auto add = [&](const api::GlobalParameter& row) {
     if (row.name() != NameWith(kCopiedUsersPrefix, cluster)) return;
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
-    for (const json::value& each : ListOf(record, "users")) users.insert(TextOf(each));
+    for (const json::value& each : ListOf(record, "users")) users.names.insert(TextOf(each));
+    if (const json::object* const all = FieldOf(record, "permissions").if_object())
+      users.permissions = *all;
   };
   WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
                                           api::ListGlobalParametersRequest(), add));
@@ -149,14 +170,19 @@ absl::StatusOr<std::set<std::string>> ReadCopiedUsers(Call& call, const std::str
 
 absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
                             const json::value& definitions) {
-  WARREN_ASSIGN_OR_RETURN(std::set<std::string> users, ReadCopiedUsers(call, cluster));
-  const size_t known = users.size();
-  for (const json::value& each : ListOf(definitions, "users")) users.insert(TextOf(each, "name"));
-  if (users.size() == known) return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(call, cluster));
+  for (const json::value& each : ListOf(definitions, "users"))
+    users.names.insert(TextOf(each, "name"));
+  if (users.names.empty()) return absl::OkStatus();
+  for (const char* const section : {"permissions", "topic_permissions"}) {
+    for (const json::value& each : ListOf(definitions, section))
+      users.permissions[OwnerChecksum(each)] = PatternsChecksum(each);
+  }
   json::array names;
-  for (const std::string& user : users) names.push_back(ToJsonString(user));
-  return StoreGlobal(call, json::object{{"name", NameWith(kCopiedUsersPrefix, cluster)},
-                                        {"value", json::object{{"users", std::move(names)}}}});
+  for (const std::string& user : users.names) names.push_back(ToJsonString(user));
+  const json::object record{{"users", names}, {"permissions", users.permissions}};
+  return StoreGlobal(
+      call, json::object{{"name", NameWith(kCopiedUsersPrefix, cluster)}, {"value", record}});
 }
 
 absl::Status StoreGlobal(Call& call, const json::value& parameter) {

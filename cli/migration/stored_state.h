@@ -27,9 +27,18 @@ absl::Status RequireDirection(Call& call, const std::set<std::string>& vhosts,
 // Returns a global parameter for each virtual host of `state`, in the format of definitions.
 boost::json::array SplitState(const boost::json::value& state);
 
-// The users that migrations have copied to or from `cluster`. This record outlasts a migration, so
-// that a later one can tell a deleted user from one that only the destination has ever had.
-absl::StatusOr<std::set<std::string>> ReadCopiedUsers(Call& call, const std::string& cluster);
+// The users that migrations have copied to or from one cluster. This record outlasts a migration,
+// so that a later one can tell a deleted user or permission from one that the destination never
+// had.
+struct CopiedUsers {
+  // Returns whether this row of a permission or a topic permission is unchanged since its last
+  // copy.
+  bool HasCopied(const boost::json::value& permission) const;
+
+  std::set<std::string> names;
+  boost::json::object permissions;  // Checksums of their patterns, by a checksum of their owners.
+};
+absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster);
 absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
                             const boost::json::value& definitions);
 

@@ -76,6 +76,19 @@ class WarrenTest(MoveTest):
         self.new.ctl("delete_user", "left")
         self.assertIn("would return", self.migrate("start", code=69).stderr)
 
+    def test_start_copies_a_new_permission_but_not_a_revoked_one(self):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        self.old.ctl("set_permissions", "left", ".*", ".*", ".*")
+        self.old.ctl("set_topic_permissions", "left", "amq.topic", ".*", ".*")
+        self.migrate("start")
+        for change in (("set_topic_permissions", "left", "amq.topic", "^a", "^a"), ("set_permissions", "left", "", "", ".*"),
+                       ("clear_permissions", "left")):
+            self.new.ctl(*change)
+            self.assertIn("was changed or cleared in this cluster", self.migrate("start", code=69).stderr)
+            self.old.ctl(*change)
+            self.migrate("start")
+
     def lift_a_limit(self, step, source, limit):
         """Returns the bodies of a backlog that the other cluster has no room for."""
         bodies = [b"%02d" % number for number in range(100)]
