@@ -6,6 +6,7 @@
 #include <fstream>
 #include <set>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -307,6 +308,15 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
     total.expected = std::max(queue.had, gained);
   }
   WARREN_RETURN_IF_ERROR(ReadLengths(&after));
+  const auto has_shrunk = [&after](const Totals::value_type& each) {
+    const auto& [key, total] = each;
+    return !total.is_stream && after.contains(key) &&
+           after.at(key).destination < total.source.value_or(0) + total.destination.value_or(0);
+  };
+  // RabbitMQ lists a new consumer only after some seconds. Its messages would count as dropped.
+  if (way_ == Way::kOut && !migration_->old().is_warren() &&
+      std::ranges::any_of(before_, has_shrunk))
+    std::this_thread::sleep_for(kStatisticsAgeMax);
   WARREN_ASSIGN_OR_RETURN(const bool has_clients, ReadClients(&after));
   report->set_is_exact(counts.is_exact && !migration_->was_uncounted());
   for (const auto& [key, total] : after) {

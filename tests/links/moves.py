@@ -433,6 +433,18 @@ class RabbitMqTest(MoveTest):
     def test_an_auto_delete_queue_keeps_its_backlog(self):
         self.check_auto_delete_queue_keeps_its_backlog("--accept-auto-delete")
 
+    def test_the_messages_of_a_new_consumer_do_not_count_as_dropped(self):
+        self.api("POST", "definitions", {"queues": [queue("q")]})
+        for _ in range(3):  # RabbitMQ may happen to list the consumer at once.
+            self.migrate("start")
+            self.fill(self.new, "q", [b"1", b"2"])
+            consumer = self.connect(self.old)
+            consumer.ask("basic.consume", {"queue": "q", "no-ack": True})
+            row, = json.loads(self.migrate("abort", "--formatter", "json").stdout)["queues"]
+            self.assertEqual([self.receive(consumer).body for _ in range(2)], [b"1", b"2"])
+            self.assertFalse(row.get("dropped"))
+            consumer.close()
+
     def test_start_refuses_an_auto_delete_queue_with_a_backlog(self):
         self.addCleanup(self.old.api, "DELETE", "/queues/%2F/behind")
         self.check_start_refuses_an_auto_delete_queue_with_a_backlog()
