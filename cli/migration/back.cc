@@ -15,6 +15,7 @@
 #include "cli/migration/continuity.h"
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/leftovers.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/proof.h"
@@ -149,7 +150,10 @@ absl::Status MigrateBack(Migration& migration) {
   if (call.Has("check")) return absl::OkStatus();
 
   WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
-  WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(definitions)));
+  WARREN_ASSIGN_OR_RETURN(
+      const json::value imported,
+      KeepChangedPasswords(migration, Migration::Direction::kBack, definitions));
+  WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(imported)));
   WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, rabbit.name(), definitions));
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));

@@ -86,6 +86,8 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
   WARREN_ASSIGN_OR_RETURN(json::value all, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &all));
   WARREN_RETURN_IF_ERROR(RestorePolicies(migration, &all));
+  WARREN_ASSIGN_OR_RETURN(
+      all, KeepChangedPasswords(migration, Migration::Direction::kIn, std::move(all)));
   WARREN_ASSIGN_OR_RETURN(const api::Imported checked,
                           TryImport(migration.call(), json::serialize(all)));
   for (const std::string& each : checked.faults()) AddImportError(all, each, findings);

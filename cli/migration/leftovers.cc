@@ -88,6 +88,11 @@ std::set<std::string> VhostsIn(const json::value& definitions) {
   return names;
 }
 
+// That holds for `back` after `finish`. RabbitMQ may even have been installed again.
+bool IsOnlyThisMaintained(const Migration& migration, bool is_inbound) {
+  return !is_inbound && !migration.is_started();
+}
+
 }  // namespace
 
 Leftovers::Leftovers(const Migration& migration, Migration::Direction direction,
@@ -111,9 +116,9 @@ void Leftovers::FailToChange(const std::string& subject, const std::string& diff
                              " when it is no longer needed"));
 }
 
-// After `finish`, only this cluster is maintained; RabbitMQ may have been installed again.
 void Leftovers::FailToRestore(const std::string& subject, const std::string& detail) {
-  if (!is_inbound_ && !migration_.is_started()) return findings_.Add(kDiffers, subject, detail);
+  if (IsOnlyThisMaintained(migration_, is_inbound_))
+    return findings_.Add(kDiffers, subject, detail);
   Fail(subject, absl::StrCat(detail, ": make the same change in both"));
 }
 
@@ -136,10 +141,32 @@ absl::Status Leftovers::NameDeleted(const json::value& destination) {
       findings_.Add(kDiffers, subject, absl::StrCat("exists only in ", place_, ", and stays"));
     }
   }
+  CheckPermissions(destination, copied.names);
+  if (copied.names.empty()) return absl::OkStatus();
   CheckRevoked("permission", destination, copied);
   CheckRevoked("topic permission", destination, copied);
-  CheckPermissions(destination, copied.names);
-  return copied.names.empty() ? absl::OkStatus() : CheckCopiedUsers(copied.names);
+  CheckNewUsers(destination, copied);
+  return CheckCopiedUsers(copied.names);
+}
+
+// Nothing tells a new user from one that was created in both clusters, and deleted in one.
+void Leftovers::CheckNewUsers(const json::value& destination, const CopiedUsers& copied) {
+  std::set<std::string> expected = copied.names;
+  expected.insert(user_);
+  for (const json::value& user : ListOf(destination, "users"))
+    expected.insert(TextOf(user, "name"));
+  for (const json::value& row : ListOf(source_, "permissions")) {
+    if (!copied.HasVhostOf(row)) expected.insert(TextOf(row, "user"));
+  }
+  for (const auto& [name, tags] : TagsByUser(ListOf(source_, "users"))) {
+    if (expected.contains(name)) continue;
+    const std::string subject = absl::StrCat("user '", name, "'");
+    if (is_inbound_ && tags.contains("administrator")) {
+      Fail(subject, "would become a new administrator of this cluster: add it here first");
+    } else {
+      findings_.Add(kDiffers, subject, absl::StrCat("is new in ", place_));
+    }
+  }
 }
 
 // Users belong to the whole cluster, so a step for one vhost compares all of them.
@@ -176,11 +203,10 @@ void Leftovers::CheckRevoked(const std::string& kind, const json::value& destina
   const auto existing = IndexRows(kind, destination);
   const std::set<std::string> vhosts = VhostsIn(destination);
   for (const auto& [subject, row] : IndexRows(kind, source_)) {
-    const std::string user = TextOf(*row, "user");
-    if (!copied.names.contains(user) || !vhosts.contains(TextOf(*row, "vhost"))) continue;
-    const auto found = existing.find(subject);
-    if (found != existing.end() && *found->second == *row) continue;
-    if (user != user_ && copied.HasCopied(*row)) {
+    if (!vhosts.contains(TextOf(*row, "vhost"))) continue;
+    const json::value* const present = existing.contains(subject) ? existing.at(subject) : nullptr;
+    if (present != nullptr && *present == *row) continue;
+    if (TextOf(*row, "user") != user_ && copied.HasChanged(*row, present)) {
       FailToRestore(subject,
                     absl::StrCat("was changed or cleared in ", place_, ", and would return"));
     } else {
@@ -289,6 +315,33 @@ absl::Status CheckLeftoversHere(const Migration& migration, const json::value& d
   leftovers.CompareExchanges(own);
   leftovers.CompareQueues(ListOf(own, "queues"));
   return absl::OkStatus();
+}
+
+absl::StatusOr<json::value> KeepChangedPasswords(const Migration& migration,
+                                                 Migration::Direction direction,
+                                                 json::value definitions) {
+  const bool is_inbound = direction == Migration::Direction::kIn;
+  Call& call = migration.call();
+  WARREN_ASSIGN_OR_RETURN(const CopiedUsers copied, ReadCopiedUsers(call, migration.old().name()));
+  if (copied.names.empty() || IsOnlyThisMaintained(migration, is_inbound)) return definitions;
+  WARREN_ASSIGN_OR_RETURN(
+      const json::value destination,
+      is_inbound ? ReadOwnDefinitions(call) : migration.old().Get("/api/definitions"));
+  const auto existing = IndexRows("user", destination);
+  for (json::value& user : EditList(definitions, "users")) {
+    const auto found = existing.find(DescribeRow("user", user));
+    if (found == existing.end()) continue;
+    const auto& [subject, present] = *found;
+    if (FieldOf(user, "password_hash") == FieldOf(*present, "password_hash")) continue;
+    const bool stays = copied.HasChanged(user, present);
+    call.output().Warn(absl::StrCat(
+        subject, stays ? " keeps its changed password in " : " gets another password in ",
+        is_inbound ? "this cluster" : "RabbitMQ"));
+    if (!stays) continue;
+    for (const char* const field : {"password_hash", "hashing_algorithm"})
+      EditField(user, field) = FieldOf(*present, field);
+  }
+  return definitions;
 }
 
 }  // namespace warren::cli

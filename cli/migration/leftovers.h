@@ -39,6 +39,7 @@ class Leftovers {
   void FailToRestore(const std::string& subject, const std::string& detail);
   void CheckRevoked(const std::string& kind, const boost::json::value& destination,
                     const CopiedUsers& copied);
+  void CheckNewUsers(const boost::json::value& destination, const CopiedUsers& copied);
   absl::Status CheckCopiedUsers(const std::set<std::string>& copied);
   void CheckPermissions(const boost::json::value& destination, std::set<std::string> shared_users);
   void CompareFlags(const std::string& subject, const boost::json::value& wanted,
@@ -59,5 +60,12 @@ class Leftovers {
 // KeepSettings() has named the queues' types.
 absl::Status CheckLeftoversHere(const Migration& migration, const boost::json::value& definitions,
                                 Findings* findings);
+
+// Returns `definitions` with the passwords that were changed at the destination since their last
+// copy, and warns of them. Hashes have salts, so the same change in both clusters looks no
+// different.
+absl::StatusOr<boost::json::value> KeepChangedPasswords(const Migration& migration,
+                                                        Migration::Direction direction,
+                                                        boost::json::value definitions);
 
 }  // namespace warren::cli

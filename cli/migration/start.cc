@@ -105,11 +105,13 @@ absl::Status StartMigration(Migration& migration) {
   definitions.get_object()["parameters"] = std::move(parameters);
   definitions.get_object()["global_parameters"] = std::move(globals);
 
+  WARREN_ASSIGN_OR_RETURN(const json::value imported,
+                          KeepChangedPasswords(migration, Migration::Direction::kIn, definitions));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
   // One import, so that either the whole migration starts or nothing changes.
   Call& call = migration.call();
-  WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
+  WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(imported), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
   WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, migration.old().name(), definitions));
   Continuity::Watch(migration, definitions, linked);

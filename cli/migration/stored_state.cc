@@ -39,12 +39,14 @@ std::string ChecksumOf(const json::value& row, std::initializer_list<const char*
   return absl::StrCat(absl::Hex(base::Crc32c(json::serialize(values))));
 }
 
-std::string OwnerChecksum(const json::value& permission) {
-  return ChecksumOf(permission, {"user", "vhost", "exchange"});
+std::string VhostChecksum(const json::value& row) { return ChecksumOf(row, {"vhost"}); }
+
+std::string OwnerChecksum(const json::value& row) {
+  return ChecksumOf(row, {"name", "user", "exchange"});
 }
 
-std::string PatternsChecksum(const json::value& permission) {
-  return ChecksumOf(permission, {"configure", "write", "read"});
+std::string AccessChecksum(const json::value& row) {
+  return ChecksumOf(row, {"password_hash", "configure", "write", "read"});
 }
 
 // By their names. The record of an older version is the first.
@@ -148,9 +150,14 @@ json::array SplitState(const json::value& state) {
   return parameters;
 }
 
-bool CopiedUsers::HasCopied(const json::value& permission) const {
-  const json::value* const patterns = permissions.if_contains(OwnerChecksum(permission));
-  return patterns != nullptr && TextOf(*patterns) == PatternsChecksum(permission);
+bool CopiedUsers::HasVhostOf(const json::value& permission) const {
+  return FieldOf(checksums, VhostChecksum(permission).c_str()).is_object();
+}
+
+bool CopiedUsers::HasChanged(const json::value& row, const json::value* present) const {
+  const std::string copied =
+      TextOf(FieldOf(checksums, VhostChecksum(row).c_str()), OwnerChecksum(row).c_str());
+  return !copied.empty() && (present == nullptr || copied != AccessChecksum(*present));
 }
 
 absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster) {
@@ -160,8 +167,7 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& clust
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
     for (const json::value& each : ListOf(record, "users")) users.names.insert(TextOf(each));
-    if (const json::object* const all = FieldOf(record, "permissions").if_object())
-      users.permissions = *all;
+    users.checksums = FieldOf(record, "checksums");
   };
   WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
                                           api::ListGlobalParametersRequest(), add));
@@ -174,13 +180,17 @@ absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
   for (const json::value& each : ListOf(definitions, "users"))
     users.names.insert(TextOf(each, "name"));
   if (users.names.empty()) return absl::OkStatus();
-  for (const char* const section : {"permissions", "topic_permissions"}) {
-    for (const json::value& each : ListOf(definitions, section))
-      users.permissions[OwnerChecksum(each)] = PatternsChecksum(each);
+  for (const json::value& vhost : ListOf(definitions, "vhosts"))
+    EditField(users.checksums, ChecksumOf(vhost, {"name"}).c_str()).emplace_object();
+  for (const char* const section : {"users", "permissions", "topic_permissions"}) {
+    for (const json::value& row : ListOf(definitions, section)) {
+      json::value& of_vhost = EditField(users.checksums, VhostChecksum(row).c_str());
+      EditField(of_vhost, OwnerChecksum(row).c_str()) = AccessChecksum(row);
+    }
   }
   json::array names;
   for (const std::string& user : users.names) names.push_back(ToJsonString(user));
-  const json::object record{{"users", names}, {"permissions", users.permissions}};
+  const json::object record{{"users", names}, {"checksums", users.checksums}};
   return StoreGlobal(
       call, json::object{{"name", NameWith(kCopiedUsersPrefix, cluster)}, {"value", record}});
 }

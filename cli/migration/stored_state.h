@@ -31,12 +31,13 @@ boost::json::array SplitState(const boost::json::value& state);
 // so that a later one can tell a deleted user or permission from one that the destination never
 // had.
 struct CopiedUsers {
-  // Returns whether this row of a permission or a topic permission is unchanged since its last
-  // copy.
-  bool HasCopied(const boost::json::value& permission) const;
+  // `row` is a user, a permission or a topic permission. Returns true if it was copied, and
+  // `present`, which may be null, no longer has the password or the patterns of that copy.
+  bool HasChanged(const boost::json::value& row, const boost::json::value* present) const;
+  bool HasVhostOf(const boost::json::value& permission) const;
 
   std::set<std::string> names;
-  boost::json::object permissions;  // Checksums of their patterns, by a checksum of their owners.
+  boost::json::value checksums;  // By checksums of the vhost, and then of the owner.
 };
 absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster);
 absl::Status AddCopiedUsers(Call& call, const std::string& cluster,

@@ -87,7 +87,36 @@ class WarrenTest(MoveTest):
             self.new.ctl(*change)
             self.assertIn("was changed or cleared in this cluster", self.migrate("start", code=69).stderr)
             self.old.ctl(*change)
-            self.migrate("start")
+        self.migrate("start")
+        self.old.ctl("set_permissions", "left", ".*", ".*", ".*")
+        self.migrate("start")
+
+    def test_start_adds_no_administrator_unasked(self):
+        self.migrate("start")
+        self.api("POST", "definitions", {"users": [{**LOGIN, "tags": ["administrator"]}]})
+        self.assertIn("would become a new administrator", self.migrate("start", code=69).stderr)
+        self.old.ctl("set_user_tags", "left")
+        self.assertIn("user 'left' is new", self.migrate("start").stderr)
+
+    def assert_changed_password_stays(self, step, source, destination):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        source.ctl("change_password", "left", "second-password")
+        self.migrate(step)
+        destination.ctl("authenticate_user", "left", "second-password")
+        destination.ctl("change_password", "left", "third-password")
+        for _ in range(2):
+            self.migrate(step)
+            destination.ctl("authenticate_user", "left", "third-password")
+        destination.ctl("clear_password", "left")
+        self.assertIn("keeps its changed password", self.migrate(step).stderr)
+        self.assertNotEqual(destination.attempt("authenticate_user", "left", "second-password").returncode, 0)
+
+    def test_start_keeps_a_changed_password(self):
+        self.assert_changed_password_stays("start", self.old, self.new)
+
+    def test_back_keeps_a_changed_password(self):
+        self.assert_changed_password_stays("back", self.new, self.old)
 
     def lift_a_limit(self, step, source, limit):
         """Returns the bodies of a backlog that the other cluster has no room for."""
