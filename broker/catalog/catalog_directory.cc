@@ -17,6 +17,9 @@ using replication::Reply;
 constexpr absl::Duration kTimeout = absl::Seconds(30);
 // How long a request waits for a quorum queue whose majority is unreachable.
 constexpr absl::Duration kNoMajorityTimeout = absl::Seconds(3);
+// Before a declaration is repeated. The pause doubles.
+constexpr absl::Duration kDeclarationPauseMin = absl::Milliseconds(5);
+constexpr absl::Duration kDeclarationPauseMax = absl::Seconds(3);
 
 amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
   if (reply.code == absl::StatusCode::kNotFound) {
@@ -37,33 +40,79 @@ amqp::ReplyError NoAnswerToChange(const cluster::Queue& queue, const Reply& repl
                                                            : error;
 }
 
+// As in RabbitMQ, a quorum queue without a majority can be declared. Its counts are 0 then. A
+// queue that is only slow is not reported as empty.
+DirectoryResult<QueueDeclared> CountsIn(const Reply& reply,
+                                        const std::shared_ptr<const cluster::Queue>& queue,
+                                        const replication::Shard& shard) {
+  if (const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer)) {
+    return QueueDeclared{.queue = queue,
+                         .messages = stats->counts.ready,
+                         .retrying = stats->counts.retrying,
+                         .consumers = static_cast<uint32_t>(stats->counts.consumers)};
+  }
+  if (queue->is_replicated() && reply.code == absl::StatusCode::kDeadlineExceeded &&
+      !HasReachableMajority(*queue, shard))
+    return QueueDeclared{.queue = queue};
+  return NoAnswer(*queue, reply);
+}
+
+// A declaration, also a passive one, counts as use of a classic queue, but not of a quorum queue.
+// The applications of a queue that was classic may rely on it.
+bool IsRenewedByDeclaring(const cluster::Queue& queue) {
+  return queue.config.expires &&
+         (queue.traits().declaring_renews_expiry || cluster::HasChangedType(queue));
+}
+
 }  // namespace
 
 void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) {
-  using Declared = DirectoryResult<QueueReconciler::Declared>;
   command.default_type = platform_.default_type;
-  auto answer = Here<Declared>([this, done = std::move(done)](Declared result) mutable {
-    if (auto* error = std::get_if<amqp::ReplyError>(&result)) return done(*error);
-    auto& declared = std::get<QueueReconciler::Declared>(result);
-    ++platform_.counters->queues_declared;
-    if (declared.made) {
-      ++platform_.counters->queues_created;
-      return done(QueueDeclared{.queue = std::move(declared.queue), .is_new = true});
-    }
-    CountMessages(std::move(declared.queue), std::move(done));
-  });
+  Declare(std::move(command), kDeclarationPauseMin, std::move(done));
+}
+
+void CatalogDirectory::Declare(cluster::DeclareQueue command, absl::Duration pause,
+                               ResultFn<QueueDeclared> done) {
+  using Declared = DirectoryResult<QueueReconciler::Declared>;
+  auto answer =
+      Here<Declared>([this, command, pause, done = std::move(done)](Declared result) mutable {
+        if (auto* error = std::get_if<amqp::ReplyError>(&result)) return done(*error);
+        auto& declared = std::get<QueueReconciler::Declared>(result);
+        ++platform_.counters->queues_declared;
+        if (declared.made) {
+          ++platform_.counters->queues_created;
+          return done(QueueDeclared{.queue = std::move(declared.queue), .is_new = true});
+        }
+        RenewAndCount(declared.queue, [this, queue = declared.queue, command = std::move(command),
+                                       pause, done = std::move(done)](const Reply& reply) mutable {
+          replication::Shard& shard = *platform_.shard;
+          // The owner of an exclusive queue could end during the pause.
+          if (reply.code != absl::StatusCode::kNotFound || command.exclusive ||
+              pause > kDeclarationPauseMax)
+            return done(CountsIn(reply, queue, shard));
+          shard.CallAt(shard.Now() + pause, [this, command = std::move(command), pause,
+                                             done = std::move(done)]() mutable {
+            Declare(std::move(command), 2 * pause, std::move(done));
+          });
+        });
+      });
   AtCatalog([reconciler = platform_.reconciler, command = std::move(command),
              answer = std::move(answer)]() mutable {
     reconciler->Declare(std::move(command), std::move(answer));
   });
 }
 
-// A declaration, also a passive one, counts as use of a classic queue, but not of a quorum queue.
-// The applications of a queue that was classic may rely on it.
-void CatalogDirectory::Touch(const cluster::Queue& queue) {
-  if (!queue.config.expires) return;
-  if (!queue.traits().declaring_renews_expiry && !cluster::HasChangedType(queue)) return;
-  platform_.shard->Ask(queue.group, queue.members, queue::Touch{}, kTimeout, [](const Reply&) {});
+// Counts only after the renewal has been executed, because the queue's expiry may precede that.
+void CatalogDirectory::RenewAndCount(const std::shared_ptr<const cluster::Queue>& queue,
+                                     AnswerFn answer) {
+  const absl::Duration without_majority = queue->is_replicated() ? kNoMajorityTimeout : kTimeout;
+  if (!IsRenewedByDeclaring(*queue) || queue->copy_of)
+    return AskInOrder(queue, without_majority, replication::GetStats{}, std::move(answer));
+  AskInOrder(queue, without_majority, queue::Touch{},
+             [this, queue, without_majority, answer = std::move(answer)](Reply reply) mutable {
+               if (reply.code != absl::StatusCode::kOk) return answer(std::move(reply));
+               AskInOrder(queue, without_majority, replication::GetStats{}, std::move(answer));
+             });
 }
 
 void CatalogDirectory::InOrder(Asked request,
@@ -95,29 +144,10 @@ void CatalogDirectory::AskInOrder(const std::shared_ptr<const cluster::Queue>& q
           });
 }
 
-// As in RabbitMQ, a quorum queue without a majority can be declared. Its counts are 0 then. A
-// queue that is only slow is not reported as empty.
 void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue,
                                      ResultFn<QueueDeclared> done) {
-  Touch(*queue);
-  const bool is_replicated = queue->is_replicated();
-  AskInOrder(queue, is_replicated ? kNoMajorityTimeout : kTimeout, replication::GetStats{},
-             [queue, is_replicated, shard = platform_.shard,
-              done = std::move(done)](const Reply& reply) mutable {
-               const auto* stats = std::get_if<replication::QueueStats>(&reply.answer);
-               if (stats != nullptr) {
-                 const auto consumers = static_cast<uint32_t>(stats->counts.consumers);
-                 return done(QueueDeclared{.queue = queue,
-                                           .messages = stats->counts.ready,
-                                           .retrying = stats->counts.retrying,
-                                           .consumers = consumers});
-               }
-               if (is_replicated && reply.code == absl::StatusCode::kDeadlineExceeded &&
-                   !HasReachableMajority(*queue, *shard)) {
-                 return done(QueueDeclared{.queue = queue});
-               }
-               done(NoAnswer(*queue, reply));
-             });
+  RenewAndCount(queue, [queue, shard = platform_.shard, done = std::move(done)](
+                           const Reply& reply) mutable { done(CountsIn(reply, queue, *shard)); });
 }
 
 // Commands that the queue has not executed in time may publish messages. An unconditional deletion

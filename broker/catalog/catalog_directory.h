@@ -62,7 +62,9 @@ class CatalogDirectory final : public Directory {
     replication::RequestId request = {};  // Not set until earlier commands have been executed.
   };
 
-  void Touch(const cluster::Queue& queue);
+  // If the queue is just being deleted, declares it again after `pause`.
+  void Declare(cluster::DeclareQueue command, absl::Duration pause, ResultFn<QueueDeclared> done);
+  void RenewAndCount(const std::shared_ptr<const cluster::Queue>& queue, AnswerFn answer);
   // Runs the task after the queue has processed everything that this shard has sent to it. Tick()
   // answers requests that have no answer in time, or whose queue has had no leader for too long,
   // with DEADLINE_EXCEEDED.

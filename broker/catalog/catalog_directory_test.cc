@@ -135,7 +135,20 @@ TEST_F(CatalogDirectoryTest, PassiveDeclarationExtendsTheQueuesLife) {
   const auto queue = std::get<QueueDeclared>(declared).queue;
   const uint64_t before = node_.AppliedBy(queue->group);
   ASSERT_TRUE(std::holds_alternative<QueueDeclared>(node_.LookAt(queue)));
-  EXPECT_TRUE(CatalogNode::Await([&] { return node_.AppliedBy(queue->group) > before; }));
+  EXPECT_GT(node_.AppliedBy(queue->group), before);  // Otherwise an expiry could still come first.
+}
+
+TEST_F(CatalogDirectoryTest, DeclarationBehindTheRemovalCreatesTheQueueAgain) {
+  cluster::DeclareQueue command = QueueNamed("q");
+  command.arguments.Set("x-expires", 3'600'000);
+  for (int round = 0; round < 20; ++round) {
+    const auto declared = node_.Declare(command);
+    ASSERT_EQ(TextOf(declared), "");
+    ASSERT_TRUE(std::get<QueueDeclared>(declared).is_new);
+    const cluster::GroupId group = std::get<QueueDeclared>(declared).queue->group;
+    node_.OnUnused(group);
+    ASSERT_TRUE(CatalogNode::Await([&] { return !node_.HasGroup(group); }));
+  }
 }
 
 // Handles with commands that the queue has not executed.

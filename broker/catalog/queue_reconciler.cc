@@ -198,25 +198,31 @@ void QueueReconciler::Submit(Declaration declaration) {
   }
   command.members = Place(command);
   command.home_incarnation = platform_.node->identity().incarnation;
-  platform_.catalog->SubmitHere(std::move(command), [this, done = std::move(declaration.done)](
-                                                        cluster::Outcome outcome) mutable {
-    if (outcome.error) return done(*std::move(outcome.error));
-    if (outcome.queue == nullptr) {
-      return done(amqp::Refuse(amqp::ReplyCode::kInternalError,
-                               "the queue could not be created, or was deleted immediately"));
-    }
-    Creating* const creating = queues_.Find<Creating>(outcome.queue->group);
-    // All nodes know the queue when the answer arrives, so the responsible node may already
-    // have created the group.
-    const bool is_at_home = outcome.queue->members.front() == platform_.shard->self();
-    if (creating != nullptr) {
-      creating->waiting.emplace_back(std::move(done), outcome.made);
-    } else if (outcome.made && !(is_at_home && is_current_)) {
-      AwaitLeader(outcome.queue, std::move(done), outcome.made);
-    } else {
-      done(Declared{.queue = std::move(outcome.queue), .made = outcome.made});
-    }
-  });
+  const cluster::Command submitted = command;
+  platform_.catalog->SubmitHere(
+      submitted, [this, declaration = std::move(declaration)](cluster::Outcome outcome) mutable {
+        DeclaredFn& done = declaration.done;
+        if (outcome.error) return done(*std::move(outcome.error));
+        const bool has_just_ended = outcome.queue == nullptr && !outcome.made;
+        if (has_just_ended && !declaration.command.exclusive &&
+            platform_.shard->Now() < declaration.deadline)
+          return postponed_.push_back(std::move(declaration));
+        if (outcome.queue == nullptr) {
+          return done(amqp::Refuse(amqp::ReplyCode::kInternalError,
+                                   "the queue could not be created, or was deleted immediately"));
+        }
+        Creating* const creating = queues_.Find<Creating>(outcome.queue->group);
+        // All nodes know the queue when the answer arrives, so the responsible node may already
+        // have created the group.
+        const bool is_at_home = outcome.queue->members.front() == platform_.shard->self();
+        if (creating != nullptr) {
+          creating->waiting.emplace_back(std::move(done), outcome.made);
+        } else if (outcome.made && !(is_at_home && is_current_)) {
+          AwaitLeader(outcome.queue, std::move(done), outcome.made);
+        } else {
+          done(Declared{.queue = std::move(outcome.queue), .made = outcome.made});
+        }
+      });
 }
 
 // A single member leads immediately; others must hold an election first.

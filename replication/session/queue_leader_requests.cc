@@ -103,7 +103,7 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
   } else if (auto* remove = std::get_if<queue::Remove>(&request.what)) {
     std::optional<Reply> why_not = WhyNotRemoveNow(*remove);
     why_not ? Answer(asker, *std::move(why_not)) : propose(*remove);
-  } else if (IsEnding()) {
+  } else if (is_removed_ || IsEnding()) {
     reply.code = absl::StatusCode::kNotFound;
     reply.text = "the queue has been deleted";
     Answer(asker, std::move(reply));
