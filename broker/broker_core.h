@@ -99,6 +99,9 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters) override {
     HomeOf(group).OnDeadLettersLost(group, letters);
   }
+  bool PostponesTicks(replication::GroupId group) const override {
+    return HomeOf(group).PostponesTicks(group);
+  }
   void OnQueueExpired(replication::GroupId group) override { HomeOf(group).OnExpired(group); }
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages) override {
     HomeOf(group).OnDeliveryLimit(group, messages);

@@ -177,6 +177,7 @@ class ShardBroker {
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters);
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
   void OnUnused(replication::GroupId group);
+  bool PostponesTicks(replication::GroupId group) const;
   void OnExpired(replication::GroupId group);
   replication::FailoverRules FailoverRulesOf(replication::GroupId group) const;
 

@@ -40,6 +40,10 @@ bool HasSource(const Topology& topology, const cluster::Queue& waiting) {
   return source != nullptr && TakesLettersOf(waiting, **source);
 }
 
+bool SendsLettersOnce(const QueuePointer& queue) {
+  return queue != nullptr && queue->config.dead_letter == queue::DeadLetterStrategy::kAtMostOnce;
+}
+
 bool ReachesMajority(const Shard& shard) {
   int surplus = 0;
   shard.ForEachNode([&](replication::NodeId node, replication::NodeNews, replication::Incarnation) {
@@ -60,6 +64,9 @@ bool ShardBroker::HasLettersToHandOver() {
   if (topology_->Current()->site().role != cluster::SiteRole::kHandingOver) return false;
   bool has_any = dead_letters_.IsBusy();
   shard_->ForEachGroup([&](const replication::Group& group) {
+    const bool has_proposed =
+        group.leads() && group.last_applied().id.index < group.core()->last().index;
+    has_any = has_any || (has_proposed && SendsLettersOnce(FindQueue(group.group())));
     const uint64_t letters = PendingLettersOf(group);
     const QueuePointer queue = letters == 0 ? nullptr : FindQueueOrEnding(group.group());
     if (queue == nullptr) return;
@@ -68,6 +75,16 @@ bool ShardBroker::HasLettersToHandOver() {
                  {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
   });
   return has_any;
+}
+
+// A message that expires now could leave the copy of its queue, and not reach that of its target.
+// It expires at the new site instead.
+bool ShardBroker::PostponesTicks(GroupId group) const {
+  if (!serves_) return false;
+  const std::shared_ptr<const Topology> topology = topology_->Current();
+  const cluster::Site& site = topology->site();
+  return (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()) &&
+         SendsLettersOnce(FindQueue(group));
 }
 
 // Cancels the consumers of deleted queues whose groups still publish dead letters. The delay lets

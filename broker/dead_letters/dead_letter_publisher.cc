@@ -160,6 +160,11 @@ std::shared_ptr<void> DeadLetterPublisher::Reserve(uint64_t bytes) {
           [reserved = reserved_bytes_, bytes](void*) { *reserved -= bytes; }};
 }
 
+bool DeadLetterPublisher::IsBusy() const {
+  return !letters_.empty() || !parked_.empty() || !waiting_.empty() ||
+         (!sent_.empty() && platform_.now() - sent_.rbegin()->second.at < kStuckAfter);
+}
+
 bool DeadLetterPublisher::IsOldestSentStuck() const {
   return !sent_.empty() && platform_.now() - sent_.begin()->second.at >= kStuckAfter;
 }

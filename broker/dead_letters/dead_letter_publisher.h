@@ -97,8 +97,8 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool HasRoom() const;
   bool HasRoom(replication::GroupId group) const { return HasRoom() && !held_.contains(group); }
   std::shared_ptr<void> Reserve(uint64_t bytes);  // See DeadLetterSink::Reserve().
-  // Returns whether letters have not been sent yet, apart from those that are held.
-  bool IsBusy() const { return !letters_.empty() || !parked_.empty() || !waiting_.empty(); }
+  // Returns whether letters have not been stored yet, apart from those that are held.
+  bool IsBusy() const;
   size_t delayed_bytes() const { return held_bytes_ + waiting_bytes_; }
   // Call after each change of a topology that had an unfinished restore.
   void OnRestoreProgress();

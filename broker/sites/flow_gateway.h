@@ -13,7 +13,6 @@
 
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
-#include "broker/sites/quiescence.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/send_window.h"
@@ -59,8 +58,9 @@ class FlowGateway {
     std::vector<standby::NodeReport> reports{};
     std::vector<standby::NodeReport> of_catalog{};
     std::vector<standby::QueueDigest> digests{};
-    bool is_complete = true;  // All nodes that run have answered.
-    Quiescence::BusyShards busy{};
+    bool is_complete = true;   // All nodes that run have answered.
+    bool has_clients = false;  // Or dead letters on their way.
+    bool is_quiet = true;
     std::optional<raft::Index> catalog_head{};      // Set when all answers are here.
     std::optional<cluster::SiteCut> standby_cut{};  // When it began. Only for the flow of copies.
   };
@@ -94,7 +94,7 @@ class FlowGateway {
   struct Switchover {
     enum class Phase : uint8_t { kClosing, kDraining, kComparing, kAwaitingReady, kHandingOver };
     uint64_t site_version = 0;  // Of the record with the role kHandingOver.
-    Quiescence quiescence{};
+    base::MonotonicTime had_clients_at;
     Phase phase = Phase::kClosing;
     raft::LogTime quiet_at{};
     int safe_rounds = 0;  // That began later.

@@ -96,10 +96,8 @@ void FlowGateway::OnReport(NodeId from, standby::PollAnswer answer) {
     cursor = {.table = shard.cursor.table, .version = shard.cursor.version, .mark = cursor.mark};
     marks.push_back(shard.cursor.mark);
     holds_confirms = holds_confirms || shard.holds_confirms;
-    using Work = Quiescence::Work;
-    if (!shard.is_quiet)
-      poll_->busy[{from, marks.size() - 1}] =
-          shard.serves_clients ? Work::kClientsOrLetters : Work::kOnlyCommands;
+    poll_->has_clients = poll_->has_clients || shard.serves_clients;
+    poll_->is_quiet = poll_->is_quiet && shard.is_quiet;
     poll_->digests.insert(poll_->digests.end(), shard.digests.begin(), shard.digests.end());
     for (standby::ReplicaRow& row : shard.replicas) {
       (row.group == kCatalogGroup ? of_catalog : report)

@@ -47,7 +47,7 @@ void FlowGateway::TryBeginSwitchover() {
   site.role = SiteRole::kHandingOver;
   site.switchover_timeout =
       static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Microseconds(timeout - waited), 1));
-  switchover_ = {.site_version = site.version + 1};
+  switchover_ = {.site_version = site.version + 1, .had_clients_at = context_.shard->Now()};
   context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
     if (!status.ok())
       reader_.fail(absl::StrCat("the active site could not begin: ", status.message()));
@@ -61,10 +61,14 @@ void FlowGateway::AdvanceSwitchover(const Polling& poll) {
   if (site.version < work.site_version || work.phase == Phase::kHandingOver) return;
   if (site.version > work.site_version || site.role != SiteRole::kHandingOver)
     return reader_.fail("the switchover took too long, so the active site continues");
-  if (work.phase == Phase::kClosing) {
-    const absl::Duration patience = kLastCommandsTake * context_.shard->timeout_factor();
-    if (poll.is_complete) work.quiescence.OnPoll(poll.busy, poll.began, patience);
-    if (!work.quiescence.is_reached()) return;
+  if (poll.has_clients) work.had_clients_at = poll.began;
+  const absl::Duration patience = kLastCommandsTake * context_.shard->timeout_factor();
+  // Shards answer at different moments, so one quiet poll can miss work that moves between them.
+  const bool is_busy = !poll.is_quiet && poll.began - work.had_clients_at <= patience;
+  if (is_busy && work.phase != Phase::kAwaitingReady) {
+    work = {.site_version = work.site_version, .had_clients_at = work.had_clients_at};
+  } else if (work.phase == Phase::kClosing) {
+    if (!poll.is_complete) return;
     work.phase = Phase::kDraining;
     work.quiet_at = poll.time;
   } else if (work.phase == Phase::kDraining) {

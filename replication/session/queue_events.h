@@ -39,6 +39,9 @@ class QueueEvents {
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}
+  // While this holds, the leader proposes no queue::Tick, so messages expire only with other
+  // commands.
+  virtual bool PostponesTicks(GroupId /*group*/) const { return false; }
   virtual FailoverRules FailoverRulesOf(GroupId /*group*/) const { return {}; }
 };
 

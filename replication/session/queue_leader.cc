@@ -15,6 +15,7 @@ namespace {
 
 // The decoded command shares its payload, and stays until the next one, to save allocations.
 constexpr size_t kKeptPayloadBytesMax = 4096;
+constexpr absl::Duration kPostponedTickRetry = absl::Milliseconds(250);
 
 raft::LogTime After(raft::LogTime time, absl::Duration span) {
   return time + static_cast<uint64_t>(std::max<int64_t>(0, absl::ToInt64Microseconds(span)));
@@ -305,7 +306,7 @@ std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
   if (vacancy_) consider(vacancy_->check_at);
   for (const auto& [node, at] : detach_at_) consider(at);
   if (const std::optional<queue::Time> due = machine_->NextDeadline(); due && !tick_under_way_) {
-    consider(raft::LogTime(due->value()));
+    consider(std::max(raft::LogTime(due->value()), no_tick_before_));
   }
   return next;
 }
@@ -324,10 +325,13 @@ void QueueLeader::OnDeadline() {
   DetachFenced();
   if (vacancy_ && vacancy_->check_at <= now) ReportIfAbandoned();
   const std::optional<queue::Time> due = machine_->NextDeadline();
-  if (due && due->value() <= now.value() && !tick_under_way_) {
-    tick_under_way_ = true;
-    Housekeep(queue::Tick(), TickPart());
+  if (!due || due->value() > now.value() || tick_under_way_) return;
+  if (sinks_.events != nullptr && sinks_.events->PostponesTicks(group_->group())) {
+    no_tick_before_ = FromNow(kPostponedTickRetry);
+    return;
   }
+  tick_under_way_ = true;
+  Housekeep(queue::Tick(), TickPart());
 }
 
 void QueueLeader::Flush() {

@@ -204,6 +204,7 @@ class QueueLeader {
     bool is_granted = false;  // The sender treats the queue as deleted.
   };
   std::optional<Removal> removal_;
+  raft::LogTime no_tick_before_;
   raft::Index proposed_;  // The last entries.
   raft::Index applied_;
   base::Ring<Peek> peeks_;

@@ -106,7 +106,19 @@ class LostLinkTest(LinkTest):
         self.assertEqual(bodies_of(take(west, "q")), numbers(10))
 
 
-class DeadLetterTest(unittest.TestCase):
+def declare_dead_letter_route(site, keys, targets=1, is_slow=True):
+    """Declares the queue `source` with these keys of a policy, and its targets t0, t1 and so on."""
+    set_policy(site, "source", {**keys, "dead-letter-exchange": "amq.topic", "dead-letter-routing-key": ".".join("a" * 127)})
+    declare(site, "source", QUORUM)
+    slow = [".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58 for number in range(64)]
+    with contextlib.closing(site.node.client()) as client:
+        for target in range(targets):
+            declare(site, f"t{target}")
+            for pattern in slow if is_slow else "#":  # Routing a slow letter takes milliseconds.
+                client.ask("queue.bind", {"queue": f"t{target}", "exchange": "amq.topic", "routing-key": pattern})
+
+
+class DeadLetterTest(LinkTest):
     def switch_over(self, bodies, targets=1, is_slow=True, limits=None):
         """The messages die as the switchover disconnects their consumer. Returns the new active site."""
         sites = self.enterContext(Sites())
@@ -114,14 +126,7 @@ class DeadLetterTest(unittest.TestCase):
         client = sites.east.node.client()
         if limits:
             sites.east.node.ctl("set_vhost_limits", json.dumps(limits))
-        set_policy(sites.east, "source", {"delivery-limit": 0, "dead-letter-exchange": "amq.topic",
-                                          "dead-letter-routing-key": ".".join("a" * 127)})
-        declare(sites.east, "source", QUORUM)
-        slow = [".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58 for number in range(64)]
-        for target in range(targets):
-            declare(sites.east, f"t{target}")
-            for pattern in slow if is_slow else "#":  # Routing a slow letter takes milliseconds.
-                client.ask("queue.bind", {"queue": f"t{target}", "exchange": "amq.topic", "routing-key": pattern})
+        declare_dead_letter_route(sites.east, {"delivery-limit": 0}, targets, is_slow)
         publish(sites.east, "source", bodies)
         client.ask("basic.consume", {"queue": "source"})
         for _ in bodies:
@@ -138,6 +143,24 @@ class DeadLetterTest(unittest.TestCase):
     def test_a_switchover_waits_for_letters_that_have_left_their_queue(self):
         site = self.switch_over([b"x" * 20_000] * 600)
         self.assertEqual(len(take(site, "t0")), 600)
+
+    def test_messages_that_expire_during_a_switchover_arrive_once(self):
+        sites, link = self.start()
+        declare_dead_letter_route(sites.east, {"message-ttl": 2000})
+        sites.pair()
+        publish(sites.east, "source", numbers(400))
+        expired_at = time.monotonic() + 2.2
+
+        def delay_until_expiry():
+            if role_of(sites.east) == "handing_over":
+                time.sleep(max(0, expired_at - time.monotonic()))
+            return False
+        link.cut_when(delay_until_expiry)
+        with switching_over(sites.west, 4 * TIMEOUT) as switchover:
+            self.assertEqual(switchover.wait(), 0)
+        sites.exchange_roles()
+        await_that(lambda: self.arrived(sites.west) >= 400, "all letters arrive", 2 * TIMEOUT)
+        self.assertEqual(bodies_of(take(sites.west, "t0")), numbers(400))
 
     def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
