@@ -225,7 +225,7 @@ absl::Status Replay::TakeOver(Tracked& tracked, standby::Round standby_cut) cons
   const auto same = [](raft::Index index) { return index; };
   StandbyCopy* const of_standby = std::exchange(tracked.of_standby, nullptr);
   if (of_standby != nullptr) of_standby->NoteCut(standby_cut);
-  queue.machine->TakeOver(held, {}, {.entry_of = same, .last = queue.last});
+  queue.machine->TakeOver(held, {.keeps_letters = true}, {.entry_of = same, .last = queue.last});
   if (of_standby != nullptr) {
     // The image of another copy does not name the cut that it has released. If that is later than
     // the known one, this snapshot has the messages that have moved here from that copy.

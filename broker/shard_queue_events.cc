@@ -83,8 +83,10 @@ bool ShardBroker::PostponesTicks(GroupId group) const {
   if (!serves_) return false;
   const std::shared_ptr<const Topology> topology = topology_->Current();
   const cluster::Site& site = topology->site();
-  return (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()) &&
-         SendsLettersOnce(FindQueue(group));
+  if (site.ServesClients()) return false;
+  const QueuePointer queue = FindQueue(group);
+  return SendsLettersOnce(queue) &&
+         (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver() || queue->copy_of);
 }
 
 // Cancels the consumers of deleted queues whose groups still publish dead letters. The delay lets

@@ -40,6 +40,11 @@ void Machine::Apply(EntryIndex index, Time time, const Command& command, Effects
   state_->Apply(index, time, command, effects);
 }
 
+void Machine::ApplyWithoutDrops(EntryIndex index, Time time, const Command& command,
+                                Effects& effects) {
+  state_->Apply(index, time, command, effects, QueueState::Drops::kLater);
+}
+
 std::optional<Time> Machine::NextDeadline() const { return state_->NextDeadline(); }
 base::IntervalSet Machine::LiveEntries() const { return state_->LiveEntries(); }
 std::vector<Position> Machine::LivePositionsIn(EntryIndex entry) const {

@@ -61,6 +61,9 @@ class Machine {
   // in `effects`. If `time` is lower than before, the machine's clock stays as it is. Requires:
   // `index` increases with each call.
   void Apply(EntryIndex index, Time time, const Command& command, Effects& effects);
+  // For a host that cannot publish dead letters. Ready messages that have expired or exceed a
+  // length limit are left to the next Apply(). Requires: no consumer can get a message.
+  void ApplyWithoutDrops(EntryIndex index, Time time, const Command& command, Effects& effects);
 
   // Returns when time-dependent work is due. The host must then apply a Tick with this time or a
   // later one. Returns nullopt if no work is scheduled, and a time that has passed if work is left

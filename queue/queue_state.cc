@@ -16,7 +16,8 @@ QueueState::QueueState(const QueueConfig& config, PlantedBug planted_bug)
   consumers_.UpdateActive(config_);
 }
 
-void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effects& effects) {
+void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effects& effects,
+                       Drops drops) {
   WARREN_CHECK(index > applied_);
   applied_ = index;
   previous_now_ = now_;
@@ -30,7 +31,7 @@ void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effe
   // The due work of this entry already follows the new rules.
   if (const auto* upgrade = std::get_if<Upgrade>(&command)) On(*upgrade);
   if (last_used_ == Time() || IsUsedByLeases()) last_used_ = now_;
-  expired_now_ = 0;
+  expired_now_ = drops == Drops::kNow ? 0 : kWorkMax;
 
   DoDueWork();
   std::visit([this](const auto& each) { On(each); }, command);
@@ -39,7 +40,7 @@ void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effe
   Serve();
   RemoveDrainedCredit();
   ExpireReady();
-  EnforceLimits();
+  if (drops == Drops::kNow) EnforceLimits();
   HandOutDeadLetters();
   outbox_.MoveTo(effects);
 }

@@ -49,7 +49,9 @@ class QueueState {
   QueueState(const QueueConfig& config, PlantedBug planted_bug);
   QueueState(QueueImage image, PlantedBug planted_bug);
 
-  void Apply(EntryIndex index, Time time, const Command& command, Effects& effects);
+  enum class Drops : uint8_t { kNow, kLater };
+  void Apply(EntryIndex index, Time time, const Command& command, Effects& effects,
+             Drops drops = Drops::kNow);
   std::optional<Time> NextDeadline() const;
 
   QueueImage TakeImage() const;

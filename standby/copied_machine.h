@@ -24,6 +24,9 @@ struct TakeOverOptions {
   raft::LogTime now{};
   bool is_planned = false;  // The copy knows all deliveries, so others need no flag "redelivered".
   uint64_t ttl_extension_us = 0;
+  // Messages that would become at-most-once dead letters stay for the queue's first leader. In a
+  // log, this requires protocol version 10.
+  bool keeps_letters = false;
 };
 
 // It has the indexes and times of the active cluster, and executes no effects. It applies

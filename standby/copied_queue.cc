@@ -98,7 +98,11 @@ void CopiedQueue::TakeOver(std::span<const raft::Entry> held, const TakeOverOpti
   // No time passes: the leader must execute the effects of that, such as dead letters.
   for (const TakeOverStep& step :
        PlanTakeOver(target, held, queue::SessionId(1), target.now(), bug_)) {
-    target.Apply(target.applied() + 1, step.time, step.command, effects);
+    if (options.keeps_letters && config().dead_letter == queue::DeadLetterStrategy::kAtMostOnce) {
+      target.ApplyWithoutDrops(target.applied() + 1, step.time, step.command, effects);
+    } else {
+      target.Apply(target.applied() + 1, step.time, step.command, effects);
+    }
     contents.push_back(step.contents);
   }
   std::pair<queue::EntryIndex, queue::EntryIndex> latest;

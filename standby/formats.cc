@@ -216,7 +216,11 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   // ---- Copies
 
   void Of(Ref<RoundPiece> v) { All(v.round, v.piece); }
-  void Of(Ref<TakeOverOptions> v) { All(v.now, v.is_planned, v.ttl_extension_us); }
+  void Of(Ref<TakeOverOptions> v) {
+    All(v.now);
+    io().Flags(v.is_planned, v.keeps_letters);
+    All(v.ttl_extension_us);
+  }
   void Of(Ref<SalvageRequest> v) { All(v.after, v.bytes_max, v.now); }
   void Of(Ref<SalvagePage> v) { All(v.messages, v.first, v.next); }
   void Of(Ref<CopyCall> v) {

@@ -9,6 +9,7 @@
 #include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "broker/copies/copy_replica.h"
+#include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
 #include "standby/copied_queue.h"
 
@@ -165,6 +166,8 @@ void CopyReplica::Start(Waiting waiting) {
     proposed_->wants_digest = call.wants_digest;
     proposed_->wants_histories = std::exchange(call.wants_histories, false);
     if (std::exchange(call.keeps_removals, false)) KeepRemovals(&call);
+    if (call.take_over)
+      call.take_over->keeps_letters = group_->protocol() >= replication::kProtocolTenants;
     status = log_.Check(call);
     if (log_.HasStored(call)) call.pieces.clear();
     const bool changes = !call.pieces.empty() || call.generation > copy().generation() ||

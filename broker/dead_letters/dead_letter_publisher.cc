@@ -71,6 +71,13 @@ bool IsAtMostOnce(const cluster::Queue* queue) {
   return queue != nullptr && queue->config.dead_letter != queue::DeadLetterStrategy::kAtLeastOnce;
 }
 
+// The targets may still be copies. This node may not know of the promotion yet, but a copy has no
+// letters, unless it is a former queue of this site that still runs as one.
+bool IsBeingTakenOver(const cluster::Site& site, const cluster::Queue& source) {
+  if (site.role != cluster::SiteRole::kStandby) return site.role == cluster::SiteRole::kTakingOver;
+  return source.copy_of && (!source.kept || site.switchover_timeout != 0);
+}
+
 std::vector<QueuePointer> TargetsOf(const RoutingResult& routed) {
   std::vector<QueuePointer> targets;
   for (const RoutedMessage& copy : routed.copies) {
@@ -277,6 +284,7 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
   const cluster::Site& site = platform_.topology()->site();
   QueuePointer queue = platform_.find_queue(letter.group);
   if (queue == nullptr) queue = letter.source;
+  if (!is_kept && queue != nullptr && IsBeingTakenOver(site, *queue)) return false;
   const bool hands_over = site.role == cluster::SiteRole::kHandingOver;
   // A held letter would stop the at-most-once letters behind it, for which a switchover waits.
   const bool is_in_the_way = hands_over && IsAtMostOnce(queue.get()) && !IsWaitingQueue(*queue);

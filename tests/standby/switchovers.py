@@ -162,6 +162,18 @@ class DeadLetterTest(LinkTest):
         await_that(lambda: self.arrived(sites.west) >= 400, "all letters arrive", 2 * TIMEOUT)
         self.assertEqual(bodies_of(take(sites.west, "t0")), numbers(400))
 
+    def test_messages_that_have_expired_at_their_consumer_arrive_after_a_failover(self):
+        sites = self.enterContext(Sites())
+        declare_dead_letter_route(sites.east, {"message-ttl": 0}, is_slow=False)
+        consumer, _ = consume(sites.east, "source", 0)
+        self.addCleanup(consumer.close)
+        publish(sites.east, "source", numbers(10))
+        sites.await_copy()
+        self.assertEqual(self.arrived(sites.east), 0)
+        sites.east.kill()
+        sites.failover()
+        await_that(lambda: self.arrived(sites.west) == 10, "all letters arrive")
+
     def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         self.assertIn("dead_letter.at_risk", self.old_log())
