@@ -147,14 +147,14 @@ absl::Status MigrateBack(Migration& migration) {
   WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kBack, &findings));
   call.output().Remark(absl::StrCat("cluster '", rabbit.name(), "', RabbitMQ ", rabbit.version()));
   WARREN_RETURN_IF_ERROR(findings.Print(call.output()));
-  if (call.Has("check")) return absl::OkStatus();
-
-  WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   WARREN_ASSIGN_OR_RETURN(
       const json::value imported,
       KeepChangedPasswords(migration, Migration::Direction::kBack, definitions));
+  if (call.Has("check")) return absl::OkStatus();
+
+  WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(imported)));
-  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, rabbit.name(), definitions));
+  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, rabbit, definitions, imported));
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));
     migration.scope().vhosts.insert(TextOf(each, "name"));

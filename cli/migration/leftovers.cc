@@ -88,11 +88,6 @@ std::set<std::string> VhostsIn(const json::value& definitions) {
   return names;
 }
 
-// That holds for `back` after `finish`. RabbitMQ may even have been installed again.
-bool IsOnlyThisMaintained(const Migration& migration, bool is_inbound) {
-  return !is_inbound && !migration.is_started();
-}
-
 }  // namespace
 
 Leftovers::Leftovers(const Migration& migration, Migration::Direction direction,
@@ -116,8 +111,9 @@ void Leftovers::FailToChange(const std::string& subject, const std::string& diff
                              " when it is no longer needed"));
 }
 
+// After the last `finish`, only this cluster is maintained; RabbitMQ may have been installed again.
 void Leftovers::FailToRestore(const std::string& subject, const std::string& detail) {
-  if (IsOnlyThisMaintained(migration_, is_inbound_))
+  if (!is_inbound_ && !migration_.is_started() && !migration_.call().Has("vhost"))
     return findings_.Add(kDiffers, subject, detail);
   Fail(subject, absl::StrCat(detail, ": make the same change in both"));
 }
@@ -155,13 +151,10 @@ void Leftovers::CheckNewUsers(const json::value& destination, const CopiedUsers&
   expected.insert(user_);
   for (const json::value& user : ListOf(destination, "users"))
     expected.insert(TextOf(user, "name"));
-  for (const json::value& row : ListOf(source_, "permissions")) {
-    if (!copied.HasVhostOf(row)) expected.insert(TextOf(row, "user"));
-  }
   for (const auto& [name, tags] : TagsByUser(ListOf(source_, "users"))) {
     if (expected.contains(name)) continue;
     const std::string subject = absl::StrCat("user '", name, "'");
-    if (is_inbound_ && tags.contains("administrator")) {
+    if (is_inbound_ && tags.contains("administrator") && !copied.first_names.contains(name)) {
       Fail(subject, "would become a new administrator of this cluster: add it here first");
     } else {
       findings_.Add(kDiffers, subject, absl::StrCat("is new in ", place_));
@@ -323,7 +316,7 @@ absl::StatusOr<json::value> KeepChangedPasswords(const Migration& migration,
   const bool is_inbound = direction == Migration::Direction::kIn;
   Call& call = migration.call();
   WARREN_ASSIGN_OR_RETURN(const CopiedUsers copied, ReadCopiedUsers(call, migration.old().name()));
-  if (copied.names.empty() || IsOnlyThisMaintained(migration, is_inbound)) return definitions;
+  if (copied.names.empty()) return definitions;
   WARREN_ASSIGN_OR_RETURN(
       const json::value destination,
       is_inbound ? ReadOwnDefinitions(call) : migration.old().Get("/api/definitions"));
@@ -336,7 +329,10 @@ absl::StatusOr<json::value> KeepChangedPasswords(const Migration& migration,
     const bool stays = copied.HasChanged(user, present);
     call.output().Warn(absl::StrCat(
         subject, stays ? " keeps its changed password in " : " gets another password in ",
-        is_inbound ? "this cluster" : "RabbitMQ"));
+        is_inbound ? "this cluster" : "RabbitMQ",
+        stays && copied.HasChanged(user, &user)
+            ? ". It was changed in both clusters, and may differ"
+            : ""));
     if (!stays) continue;
     for (const char* const field : {"password_hash", "hashing_algorithm"})
       EditField(user, field) = FieldOf(*present, field);

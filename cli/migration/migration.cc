@@ -146,6 +146,7 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
     return absl::InvalidArgumentError("--vhost needs a name");
   }
   WARREN_ASSIGN_OR_RETURN(OldCluster old, OldCluster::Open(uri, std::move(amqp_uris)));
+  if (old.name() != TextOf(state, "cluster")) WARREN_RETURN_IF_ERROR(UseRecordedName(*call, &old));
   if (!state.is_null() && old.name() != TextOf(state, "cluster")) {
     return absl::FailedPreconditionError(
         absl::StrCat("a migration from the cluster '", TextOf(state, "cluster"),

@@ -121,7 +121,13 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
         absl::StrContains(json::serialize(FieldOf(user, "tags")), "impersonator");
   }
   WARREN_ASSIGN_OR_RETURN(const json::value overview, old.Get("/api/overview"));
-  old.name_ = TextOf(overview, "cluster_name");
+  old.name_ = old.reported_name_ = TextOf(overview, "cluster_name");
+  WARREN_ASSIGN_OR_RETURN(const json::array globals, old.List("/api/global-parameters"));
+  for (const json::value& id : globals) {
+    if (TextOf(id, "name") != "internal_cluster_id") continue;
+    for (const json::value& listener : ListOf(overview, "listeners"))
+      old.node_ids_.insert(absl::StrCat(TextOf(listener, "node"), " ", TextOf(id, "value")));
+  }
   old.version_ = TextOf(overview, "rabbitmq_version");
   old.is_warren_ = TextOf(overview, "product_name") == "Warren";
   if (amqp_uris.empty()) {

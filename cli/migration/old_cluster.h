@@ -53,7 +53,13 @@ class OldCluster {
   // none, the host of `api` is used with the port that the cluster reports.
   static absl::StatusOr<OldCluster> Open(amqp::HttpUri api, std::vector<amqp::Uri> amqp_uris);
 
+  // The name in the records of migrations. The reported one can change: unless it is configured,
+  // each node of RabbitMQ reports its own.
   const std::string& name() const { return name_; }
+  const std::string& reported_name() const { return reported_name_; }
+  void SetName(std::string name) { name_ = std::move(name); }
+  // For each node, its name and the cluster's id. An import of definitions can copy the id alone.
+  const std::set<std::string>& node_ids() const { return node_ids_; }
   const std::string& version() const { return version_; }
   bool IsOlderThan(int major, int minor) const;
   bool is_warren() const { return is_warren_; }
@@ -96,6 +102,8 @@ class OldCluster {
   std::vector<amqp::Uri> amqp_uris_;
   std::vector<amqp::Uri> stream_uris_;
   std::string name_;
+  std::string reported_name_;
+  std::set<std::string> node_ids_;
   std::string version_;
   std::optional<std::set<std::string>> vhosts_;
   bool is_warren_ = false;

@@ -313,11 +313,14 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
     return !total.is_stream && after.contains(key) &&
            after.at(key).destination < total.source.value_or(0) + total.destination.value_or(0);
   };
+  WARREN_ASSIGN_OR_RETURN(bool has_clients, ReadClients(&after));
   // RabbitMQ lists a new consumer only after some seconds. Its messages would count as dropped.
   if (way_ == Way::kOut && !migration_->old().is_warren() &&
-      std::ranges::any_of(before_, has_shrunk))
+      std::ranges::any_of(before_, has_shrunk)) {
     std::this_thread::sleep_for(kStatisticsAgeMax);
-  WARREN_ASSIGN_OR_RETURN(const bool has_clients, ReadClients(&after));
+    WARREN_ASSIGN_OR_RETURN(const bool has_new_clients, ReadClients(&after));
+    has_clients = has_clients || has_new_clients;
+  }
   report->set_is_exact(counts.is_exact && !migration_->was_uncounted());
   for (const auto& [key, total] : after) {
     api::MigrationReport::Queue& row = *report->add_queues();

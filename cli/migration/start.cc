@@ -76,7 +76,7 @@ absl::Status RequireAnotherCluster(const Migration& migration) {
   api::ClusterStatus here;
   WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
                                                      api::GetClusterStatusRequest(), &here));
-  if (here.cluster_name() != migration.old().name()) return absl::OkStatus();
+  if (here.cluster_name() != migration.old().reported_name()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("both clusters are named '", here.cluster_name(),
                    "': check the URL, or rename this one with set_cluster_name"));
@@ -113,7 +113,7 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(imported), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
-  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, migration.old().name(), definitions));
+  WARREN_RETURN_IF_ERROR(AddCopiedUsers(call, migration.old(), definitions, imported));
   Continuity::Watch(migration, definitions, linked);
   Proof::RecordTotals(migration, Proof::Way::kIn);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));

@@ -63,15 +63,19 @@ absl::StatusOr<Records> ReadRecords(Call& call) {
   return records;
 }
 
+json::array ListOfNames(const std::set<std::string>& names) {
+  json::array list;
+  for (const std::string& name : names) list.push_back(ToJsonString(name));
+  return list;
+}
+
 json::value PartOfRecord(const json::value& record, const std::set<std::string>& vhosts) {
-  json::array names;
-  for (const std::string& vhost : vhosts) names.push_back(ToJsonString(vhost));
   json::array links;
   for (const json::value& link : ListOf(record, "links")) {
     if (vhosts.contains(TextOf(link, "vhost"))) links.push_back(link);
   }
   json::object part = record.get_object();
-  part["vhosts"] = std::move(names);
+  part["vhosts"] = ListOfNames(vhosts);
   part["links"] = std::move(links);
   return part;
 }
@@ -150,10 +154,6 @@ json::array SplitState(const json::value& state) {
   return parameters;
 }
 
-bool CopiedUsers::HasVhostOf(const json::value& permission) const {
-  return FieldOf(checksums, VhostChecksum(permission).c_str()).is_object();
-}
-
 bool CopiedUsers::HasChanged(const json::value& row, const json::value* present) const {
   const std::string copied =
       TextOf(FieldOf(checksums, VhostChecksum(row).c_str()), OwnerChecksum(row).c_str());
@@ -167,6 +167,8 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& clust
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
     for (const json::value& each : ListOf(record, "users")) users.names.insert(TextOf(each));
+    for (const json::value& each : ListOf(record, "first_users"))
+      users.first_names.insert(TextOf(each));
     users.checksums = FieldOf(record, "checksums");
   };
   WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
@@ -174,25 +176,45 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& clust
   return users;
 }
 
-absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
-                            const json::value& definitions) {
-  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(call, cluster));
+absl::Status AddCopiedUsers(Call& call, const OldCluster& old, const json::value& definitions,
+                            const json::value& imported) {
+  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(call, old.name()));
+  if (users.first_names.empty()) {
+    WARREN_ASSIGN_OR_RETURN(const json::array all, old.List("/api/users"));
+    for (const json::value& each : all) users.first_names.insert(TextOf(each, "name"));
+  }
   for (const json::value& each : ListOf(definitions, "users"))
     users.names.insert(TextOf(each, "name"));
-  if (users.names.empty()) return absl::OkStatus();
   for (const json::value& vhost : ListOf(definitions, "vhosts"))
     EditField(users.checksums, ChecksumOf(vhost, {"name"}).c_str()).emplace_object();
   for (const char* const section : {"users", "permissions", "topic_permissions"}) {
-    for (const json::value& row : ListOf(definitions, section)) {
-      json::value& of_vhost = EditField(users.checksums, VhostChecksum(row).c_str());
-      EditField(of_vhost, OwnerChecksum(row).c_str()) = AccessChecksum(row);
+    const json::array& rows = ListOf(definitions, section);
+    for (size_t i = 0; i < rows.size(); ++i) {
+      if (rows[i] != ListOf(imported, section).at(i)) continue;
+      json::value& of_vhost = EditField(users.checksums, VhostChecksum(rows[i]).c_str());
+      EditField(of_vhost, OwnerChecksum(rows[i]).c_str()) = AccessChecksum(rows[i]);
     }
   }
-  json::array names;
-  for (const std::string& user : users.names) names.push_back(ToJsonString(user));
-  const json::object record{{"users", names}, {"checksums", users.checksums}};
+  const json::object record{{"cluster", old.name()},
+                            {"nodes", ListOfNames(old.node_ids())},
+                            {"users", ListOfNames(users.names)},
+                            {"first_users", ListOfNames(users.first_names)},
+                            {"checksums", users.checksums}};
   return StoreGlobal(
-      call, json::object{{"name", NameWith(kCopiedUsersPrefix, cluster)}, {"value", record}});
+      call, json::object{{"name", NameWith(kCopiedUsersPrefix, old.name())}, {"value", record}});
+}
+
+absl::Status UseRecordedName(Call& call, OldCluster* old) {
+  const auto look = [old](const api::GlobalParameter& row) {
+    if (!row.name().starts_with(kCopiedUsersPrefix)) return;
+    boost::system::error_code ignored;
+    const json::value record = json::parse(row.value().text(), ignored);
+    for (const json::value& node : ListOf(record, "nodes")) {
+      if (old->node_ids().contains(TextOf(node))) old->SetName(TextOf(record, "cluster"));
+    }
+  };
+  return call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
+                          api::ListGlobalParametersRequest(), look);
 }
 
 absl::Status StoreGlobal(Call& call, const json::value& parameter) {

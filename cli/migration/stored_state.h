@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 
 #include "cli/call.h"
+#include "cli/migration/old_cluster.h"
 
 namespace warren::cli {
 
@@ -34,14 +35,18 @@ struct CopiedUsers {
   // `row` is a user, a permission or a topic permission. Returns true if it was copied, and
   // `present`, which may be null, no longer has the password or the patterns of that copy.
   bool HasChanged(const boost::json::value& row, const boost::json::value* present) const;
-  bool HasVhostOf(const boost::json::value& permission) const;
 
   std::set<std::string> names;
-  boost::json::value checksums;  // By checksums of the vhost, and then of the owner.
+  std::set<std::string> first_names;  // All users of that cluster at the first copy.
+  boost::json::value checksums;       // By checksums of the vhost, and then of the owner.
 };
 absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster);
-absl::Status AddCopiedUsers(Call& call, const std::string& cluster,
-                            const boost::json::value& definitions);
+// `imported` is `definitions` with the passwords that were kept. Those do not count as copied.
+absl::Status AddCopiedUsers(Call& call, const OldCluster& old,
+                            const boost::json::value& definitions,
+                            const boost::json::value& imported);
+// That record also has the cluster's nodes. If one of them is in `old`, gives it the record's name.
+absl::Status UseRecordedName(Call& call, OldCluster* old);
 
 absl::Status StoreGlobal(Call& call, const boost::json::value& parameter);
 absl::Status ClearGlobal(Call& call, const std::string& name);

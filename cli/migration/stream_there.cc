@@ -43,7 +43,7 @@ absl::Status StatusOfCode(sp::Code code) {
 // RabbitMQ 3 stores no cluster name until one is set. Each node then reports its own name instead,
 // with the full name of its machine.
 absl::Status RequireNodeOf(const OldCluster& old, const std::string& cluster, bool is_warren) {
-  if (cluster.empty() || cluster == old.name()) return absl::OkStatus();
+  if (cluster.empty() || cluster == old.reported_name()) return absl::OkStatus();
   const std::string other = absl::StrCat("this is the cluster '", cluster, "'");
   if (is_warren || old.is_warren()) return absl::FailedPreconditionError(other);
   WARREN_ASSIGN_OR_RETURN(const boost::json::array nodes, old.List("/api/nodes"));

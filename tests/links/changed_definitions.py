@@ -4,7 +4,7 @@ import json
 
 from tests.harness import runner
 from tests.harness.waiting import await_that
-from tests.links.migration import policy, queue
+from tests.links.migration import USER, policy, queue
 from tests.links.moves import MoveTest, exchange
 
 LOGIN = {"name": "left", "password": "left-password", "tags": []}
@@ -97,6 +97,38 @@ class WarrenTest(MoveTest):
         self.assertIn("would become a new administrator", self.migrate("start", code=69).stderr)
         self.old.ctl("set_user_tags", "left")
         self.assertIn("user 'left' is new", self.migrate("start").stderr)
+
+    def test_a_further_vhost_brings_only_the_administrators_that_were_known(self):
+        def add_administrator(name):
+            self.api("POST", "definitions", {"users": [{**LOGIN, "name": name, "tags": ["administrator"]}]})
+            self.old.ctl("set_permissions", "-p", "b", name, ".*", ".*", ".*")
+        self.old.ctl("add_vhost", "b")
+        self.old.ctl("set_permissions", "-p", "b", USER, ".*", ".*", ".*")
+        add_administrator("known")
+        self.migrate("start", "--vhost", "/")
+        add_administrator("later")
+        self.assertIn("'later' would become", self.migrate("start", "--vhost", "b", code=69).stderr)
+        self.old.ctl("delete_user", "later")
+        self.assertIn("user 'known' is new", self.migrate("start", "--vhost", "b").stderr)
+
+    def test_a_cluster_that_reports_another_name_is_recognised(self):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        self.old.ctl("set_cluster_name", "another node")
+        self.migrate("abort")
+        self.new.ctl("delete_user", "left")
+        self.assertIn("would return", self.migrate("start", code=69).stderr)
+
+    def test_passwords_that_were_changed_in_both_clusters_stay_in_both(self):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        passwords = {self.old: "second-password", self.new: "third-password"}
+        for node, password in passwords.items():
+            node.ctl("change_password", "left", password)
+        for step in ("back", "start", "abort", "back"):
+            self.migrate(step)
+            for node, password in passwords.items():
+                node.ctl("authenticate_user", "left", password)
 
     def assert_changed_password_stays(self, step, source, destination):
         self.api("POST", "definitions", {"users": [LOGIN]})
