@@ -239,7 +239,7 @@ TEST(QueueCommandCodecTest, NonCanonicalSettlementIsRefused) {
 
 TEST(QueueCommandCodecTest, NonCanonicalFlagsAndNumbersAreRefused) {
   EXPECT_THAT(DecodeCommand("\x01\x0e\x02"), Refused("unknown flag"));  // Purge.
-  EXPECT_THAT(DecodeCommand("\x01\x10\x08"), Refused("unknown flag"));  // Remove.
+  EXPECT_THAT(DecodeCommand("\x01\x10\x10"), Refused("unknown flag"));  // Remove.
   EXPECT_THAT(DecodeCommand(std::string("\x01\x14\x81\x00", 4)),
               Refused("shortest form"));  // Upgrade.
   EXPECT_THAT(DecodeCommand("\x01\x14\xff\xff\xff\xff\x1f"), Refused("exceeds 32 bits"));

@@ -330,6 +330,9 @@ void QueueLeader::OnDeadline() {
     no_tick_before_ = FromNow(kPostponedTickRetry);
     return;
   }
+  // The queue must not expire before the messages whose expiry was postponed.
+  if (std::exchange(no_tick_before_, {}) != raft::LogTime() && machine_->config().expires)
+    Housekeep(queue::Touch());
   tick_under_way_ = true;
   Housekeep(queue::Tick(), TickPart());
 }

@@ -189,6 +189,40 @@ TEST(QueueLeaderDeadLetterTest, RemovalWaitsUntilTheLettersHaveHadTheirTurn) {
   EXPECT_EQ(remove(), absl::StatusCode::kOk);
 }
 
+TEST(QueueLeaderDeadLetterTest, QueueExpiresOnlyAfterItsExpiredMessages) {
+  FakeGroup group;
+  group.cluster_protocol = kProtocolTenants;
+  Sink sink;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.dead_letters = &sink});
+  queue::QueueConfig config;
+  config.dead_letter = queue::DeadLetterStrategy::kAtMostOnce;
+  config.message_ttl = queue::kSecond;
+  config.expires = 2 * queue::kSecond;
+  ASSERT_TRUE(replica.Restore(QueueReplica::InitialState(config)).ok());
+  replica.StartLeading(raft::Term(1));
+  replica.OnMessage(NodeId(2), NodeId(1), AttachOf(SessionId(77), 1));
+  group.Commit(replica);
+  for (uint64_t number = 1; number <= 40; ++number) {
+    replica.OnMessage(
+        NodeId(2), NodeId(1),
+        PublishOf(StampFor(SessionId(77), 1, number), std::vector<std::string>(100, "dies")));
+    group.Commit(replica);
+  }
+  group.now = group.now + 3 * queue::kSecond;
+  absl::StatusCode code = absl::StatusCode::kResourceExhausted;
+  for (int attempt = 0; attempt < 20 && code == absl::StatusCode::kResourceExhausted; ++attempt) {
+    replica.OnDeadline();
+    group.Commit(replica);
+    while (!group.reads.empty()) group.AnswerRead(replica);
+    const queue::Remove remove{.if_unused = true, .if_expired = true};
+    replica.OnMessage(NodeId(2), NodeId(1), Request{.id = RequestId(1), .what = remove});
+    group.Commit(replica);
+    code = group.Take<Reply>().at(0).code;
+  }
+  EXPECT_EQ(code, absl::StatusCode::kOk);
+  EXPECT_EQ(sink.all.size(), 4000u);
+}
+
 // Other queues may fill the room during the read. The contents were then read again, often many
 // times.
 TEST(QueueLeaderDeadLetterTest, RequestedContentsArePassedOnWithoutRoom) {

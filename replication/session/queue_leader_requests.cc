@@ -66,7 +66,10 @@ std::optional<Reply> QueueLeader::WhyNotRemoveNow(const queue::Remove& remove) {
   // deleted.
   const bool is_upgraded = group_->protocol() >= kProtocolTenants;
   if (!is_upgraded && remove.if_unused && machine_->config().expires) return std::nullopt;
-  if (!DelaysRemoval()) return std::nullopt;
+  // One entry lets only a limited number of messages expire.
+  const std::optional<queue::Time> due = machine_->NextDeadline();
+  const bool is_behind = remove.if_expired && due && *due <= machine_->now();
+  if (!is_behind && !DelaysRemoval()) return std::nullopt;
   Reply reply;
   reply.code = absl::StatusCode::kResourceExhausted;  // The request is repeated at once.
   reply.text = "is publishing its last dead letters";
