@@ -119,7 +119,7 @@ Index Copy::Salvage(CopiedMachine* machine) {
   if (applied_ == Index()) return {};
   const Index last = std::max(kept(), own_through_) + 1;
   const auto same = [](Index index) { return index; };
-  machine->TakeOver(entries, {}, {.entry_of = same, .last = last});
+  machine->TakeOver(entries, {.keeps_letters = true}, {.entry_of = same, .last = last});
   return last;
 }
 
