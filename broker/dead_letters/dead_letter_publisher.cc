@@ -8,6 +8,7 @@
 #include "amqp/properties.h"
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/limits/message_memory.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
@@ -76,6 +77,19 @@ bool IsAtMostOnce(const cluster::Queue* queue) {
 bool IsBeingTakenOver(const cluster::Site& site, const cluster::Queue& source) {
   if (site.role != cluster::SiteRole::kStandby) return site.role == cluster::SiteRole::kTakingOver;
   return source.copy_of && (!source.kept || site.switchover_timeout != 0);
+}
+
+// A letter can die again at once, so a long chain of queues, or one that multiplies its messages,
+// would prevent a switchover. Such a letter waits as for a quota, and the new site routes it.
+bool WouldDelaySwitchover(const Topology& topology, const cluster::Queue& source,
+                          const queue::Deaths& deaths, const RoutingResult& routed) {
+  constexpr size_t kAwaitedDeathsMax = 4;
+  if (topology.site().role != cluster::SiteRole::kHandingOver ||
+      topology.settings().protocol < replication::kProtocolTenants)
+    return false;
+  const QueuePointer* const present = topology.FindVhost(source.vhost)->FindQueue(source.name);
+  if (present == nullptr || (*present)->group != source.group) return false;
+  return deaths.entries().size() > (routed.queue_count() > 1 ? 1 : kAwaitedDeathsMax);
 }
 
 std::vector<QueuePointer> TargetsOf(const RoutingResult& routed) {
@@ -347,7 +361,9 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   SkipTargets(dead.deaths, letter.dead.letter.reason, *topology, &routed);
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
     return Routed::kHeld;
-  return routed.queue_count() == 0 ? Routed::kNowhere : SendWithinQuota(letter, queue, routed);
+  if (routed.queue_count() == 0) return Routed::kNowhere;
+  if (WouldDelaySwitchover(*topology, queue, dead.deaths, routed)) return Routed::kAwaitsQuota;
+  return SendWithinQuota(letter, queue, routed);
 }
 
 DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinQuota(const Letter& letter,

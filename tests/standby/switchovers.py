@@ -174,6 +174,36 @@ class DeadLetterTest(LinkTest):
         sites.failover()
         await_that(lambda: self.arrived(sites.west) == 10, "all letters arrive")
 
+    def test_messages_that_have_expired_at_their_consumer_return_from_a_copy(self):
+        sites = self.enterContext(Sites(3, 1))
+        east, home = sites.east, list(sites.east.values())[-1]
+        declare(east, "t0")
+        set_policy(east, "source", {"message-ttl": 0, "dead-letter-exchange": "", "dead-letter-routing-key": "t0"})
+        consumer = home.client()
+        ask(consumer, "queue.declare", {"queue": "source", "durable": True})
+        ask(consumer, "basic.consume", {"queue": "source"})
+        publish(east, "source", numbers(10))
+        east.await_votes()
+        sites.await_copy()
+        home.kill()
+        await_that(lambda: east.node.attempt("forget_cluster_node", home.name).returncode == 0, "the node is forgotten")
+        await_that(lambda: sites.west.node.attempt("standby", "return", "source").returncode == 0, "the copy returns")
+        await_that(lambda: self.arrived(east) == 10, "all letters arrive")
+
+    def test_a_letter_in_an_endless_ring_does_not_prevent_a_switchover(self):
+        sites = self.enterContext(Sites())
+        size = 258  # x-death has room for 256 queues, so nothing notices the cycle.
+        sites.east.node.ctl("import_definitions", stdin=json.dumps({"queues": [
+            {"vhost": "/", "name": f"t{number}", "durable": True, "arguments": {
+                "x-dead-letter-exchange": "", "x-dead-letter-routing-key": f"t{(number + 1) % size}"}} for number in range(size)]}))
+        sites.east.node.ctl("set_policy", "ring", "^t", '{"message-ttl": 0}')
+        publish(sites.east, "t0", [b"circles"])
+        sites.await_copy()
+        sites.switchover()
+        consumer, (delivery,) = consume(sites.west, "t0", 1)
+        consumer.close()
+        self.assertEqual(delivery.body, b"circles")
+
     def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         self.assertIn("dead_letter.at_risk", self.old_log())
