@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
@@ -57,11 +58,8 @@ std::pair<std::string, Traits> Identify(const std::string& kind, const json::val
             {}};
   }
   if (kind == "user") {
-    std::set<std::string> tags;
-    for (const json::value& tag : ListOf(row, "tags")) tags.insert(TextOf(tag));
-    if (!TextOf(row, "tags").empty()) tags.insert(TextOf(row, "tags"));  // Before RabbitMQ 3.9.
     return {absl::StrCat("user '", TextOf(row, "name"), "'"),
-            {{"tags", absl::StrCat("[", absl::StrJoin(tags, ","), "]")}}};
+            {{"tags", absl::StrCat("[", absl::StrJoin(TagsOfUser(row), ","), "]")}}};
   }
   for (const char* const key : {"type", "durable", "auto_delete", "pattern", "apply-to", "priority",
                                 "configure", "write", "read"}) {
@@ -113,6 +111,12 @@ absl::Status CompareTypes(const OldCluster& old, const std::vector<api::Queue>& 
 }
 
 }  // namespace
+
+std::set<std::string> TagsOfUser(const json::value& row) {
+  std::set<std::string> tags = absl::StrSplit(TextOf(row, "tags"), ',', absl::SkipEmpty());
+  for (const json::value& tag : ListOf(row, "tags")) tags.insert(TextOf(tag));  // Since 3.9.
+  return tags;
+}
 
 std::string DescribeBinding(const json::value& row) { return Identify("binding", row).first; }
 

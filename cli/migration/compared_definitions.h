@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +32,8 @@ absl::StatusOr<ComparedDefinitions> ComparePolicies(const OldCluster& old,
 
 // Returns the same text for equal bindings of both clusters. `row` has the format of definitions.
 std::string DescribeBinding(const boost::json::value& row);
+
+std::set<std::string> TagsOfUser(const boost::json::value& row);
 
 // Returns the definitions of this cluster.
 absl::StatusOr<boost::json::value> ReadOwnDefinitions(Call& call);

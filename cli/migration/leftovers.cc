@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
 #include "cli/migration/back_policies.h"
@@ -74,11 +73,7 @@ bool DropsBy(const std::string& kind, const json::value& row, const char* key) {
 
 std::map<std::string, std::set<std::string>> TagsByUser(const json::array& users) {
   std::map<std::string, std::set<std::string>> all;
-  for (const json::value& user : users) {
-    std::set<std::string> tags = absl::StrSplit(TextOf(user, "tags"), ',', absl::SkipEmpty());
-    for (const json::value& tag : ListOf(user, "tags")) tags.insert(TextOf(tag));  // Since 3.9.
-    all[TextOf(user, "name")] = std::move(tags);
-  }
+  for (const json::value& user : users) all[TextOf(user, "name")] = TagsOfUser(user);
   return all;
 }
 
@@ -111,7 +106,7 @@ void Leftovers::FailToChange(const std::string& subject, const std::string& diff
                              " when it is no longer needed"));
 }
 
-// After the last `finish`, only this cluster is maintained; RabbitMQ may have been installed again.
+// After the last `finish`, only this cluster is maintained.
 void Leftovers::FailToRestore(const std::string& subject, const std::string& detail) {
   if (!is_inbound_ && !migration_.is_started() && !migration_.call().Has("vhost"))
     return findings_.Add(kDiffers, subject, detail);
@@ -126,7 +121,8 @@ bool Leftovers::IsMoved(const json::value& row) const {
 
 absl::Status Leftovers::NameDeleted(const json::value& destination) {
   WARREN_ASSIGN_OR_RETURN(const auto copied,
-                          ReadCopiedUsers(migration_.call(), migration_.old().name()));
+                          ReadCopiedUsers(migration_, is_inbound_ ? Migration::Direction::kIn
+                                                                  : Migration::Direction::kBack));
   for (const std::string kind :
        {"user", "policy", "queue", "exchange", "binding", "parameter", "topic permission"}) {
     const auto wanted = IndexRows(kind, source_);
@@ -154,7 +150,8 @@ void Leftovers::CheckNewUsers(const json::value& destination, const CopiedUsers&
   for (const auto& [name, tags] : TagsByUser(ListOf(source_, "users"))) {
     if (expected.contains(name)) continue;
     const std::string subject = absl::StrCat("user '", name, "'");
-    if (is_inbound_ && tags.contains("administrator") && !copied.first_names.contains(name)) {
+    if (is_inbound_ && tags.contains("administrator") &&
+        !copied.first_administrators.contains(name)) {
       Fail(subject, "would become a new administrator of this cluster: add it here first");
     } else {
       findings_.Add(kDiffers, subject, absl::StrCat("is new in ", place_));
@@ -315,7 +312,7 @@ absl::StatusOr<json::value> KeepChangedPasswords(const Migration& migration,
                                                  json::value definitions) {
   const bool is_inbound = direction == Migration::Direction::kIn;
   Call& call = migration.call();
-  WARREN_ASSIGN_OR_RETURN(const CopiedUsers copied, ReadCopiedUsers(call, migration.old().name()));
+  WARREN_ASSIGN_OR_RETURN(const CopiedUsers copied, ReadCopiedUsers(migration, direction));
   if (copied.names.empty()) return definitions;
   WARREN_ASSIGN_OR_RETURN(
       const json::value destination,

@@ -152,6 +152,12 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
         absl::StrCat("a migration from the cluster '", TextOf(state, "cluster"),
                      "' is in progress, but the URL leads to '", old.name(), "'"));
   }
+  const std::string id = TextOf(state, "cluster_id");
+  if (call->Has("url") && !id.empty() && id != old.id() && !call->Has("accept-differences")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a migration from another cluster named '", old.name(),
+        "' is in progress. If the one at this URL replaces it, use --accept-differences"));
+  }
   Migration migration(call, std::move(old));
   migration.is_started_ = !state.is_null();
   if (TextOf(state, "direction") == "back") migration.direction_ = Direction::kBack;
@@ -215,6 +221,7 @@ json::array Migration::StateParameters() const {
   return SplitState(json::object{{"url", url_},
                                  {"amqp", amqp_},
                                  {"cluster", old_.name()},
+                                 {"cluster_id", old_.id()},
                                  {"is_whole", is_whole_},
                                  {"was_uncounted", was_uncounted_},
                                  {"direction", DirectionName()},

@@ -123,11 +123,11 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
   WARREN_ASSIGN_OR_RETURN(const json::value overview, old.Get("/api/overview"));
   old.name_ = old.reported_name_ = TextOf(overview, "cluster_name");
   WARREN_ASSIGN_OR_RETURN(const json::array globals, old.List("/api/global-parameters"));
-  for (const json::value& id : globals) {
-    if (TextOf(id, "name") != "internal_cluster_id") continue;
-    for (const json::value& listener : ListOf(overview, "listeners"))
-      old.node_ids_.insert(absl::StrCat(TextOf(listener, "node"), " ", TextOf(id, "value")));
+  for (const json::value& each : globals) {
+    if (TextOf(each, "name") == "internal_cluster_id") old.id_ = TextOf(each, "value");
   }
+  for (const json::value& listener : ListOf(overview, "listeners"))
+    old.running_nodes_.insert(TextOf(listener, "node"));
   old.version_ = TextOf(overview, "rabbitmq_version");
   old.is_warren_ = TextOf(overview, "product_name") == "Warren";
   if (amqp_uris.empty()) {

@@ -58,8 +58,9 @@ class OldCluster {
   const std::string& name() const { return name_; }
   const std::string& reported_name() const { return reported_name_; }
   void SetName(std::string name) { name_ = std::move(name); }
-  // For each node, its name and the cluster's id. An import of definitions can copy the id alone.
-  const std::set<std::string>& node_ids() const { return node_ids_; }
+  // Is new after an installation, but an import of definitions can copy it. May be empty.
+  const std::string& id() const { return id_; }
+  const std::set<std::string>& running_nodes() const { return running_nodes_; }
   const std::string& version() const { return version_; }
   bool IsOlderThan(int major, int minor) const;
   bool is_warren() const { return is_warren_; }
@@ -103,7 +104,8 @@ class OldCluster {
   std::vector<amqp::Uri> stream_uris_;
   std::string name_;
   std::string reported_name_;
-  std::set<std::string> node_ids_;
+  std::string id_;
+  std::set<std::string> running_nodes_;
   std::string version_;
   std::optional<std::set<std::string>> vhosts_;
   bool is_warren_ = false;

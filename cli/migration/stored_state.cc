@@ -10,6 +10,7 @@
 #include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "cli/migration/blocking_clients.h"
+#include "cli/migration/compared_definitions.h"
 #include "cli/migration/json_fields.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -160,15 +161,19 @@ bool CopiedUsers::HasChanged(const json::value& row, const json::value* present)
   return !copied.empty() && (present == nullptr || copied != AccessChecksum(*present));
 }
 
-absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster) {
+absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
+                                            Migration::Direction direction) {
+  Call& call = migration.call();
+  const OldCluster& old = migration.old();
   CopiedUsers users;
   const auto add = [&](const api::GlobalParameter& row) {
-    if (row.name() != NameWith(kCopiedUsersPrefix, cluster)) return;
+    if (row.name() != NameWith(kCopiedUsersPrefix, old.name())) return;
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
+    if (direction == Migration::Direction::kBack && TextOf(record, "id") != old.id()) return;
     for (const json::value& each : ListOf(record, "users")) users.names.insert(TextOf(each));
-    for (const json::value& each : ListOf(record, "first_users"))
-      users.first_names.insert(TextOf(each));
+    for (const json::value& each : ListOf(record, "first_administrators"))
+      users.first_administrators.insert(TextOf(each));
     users.checksums = FieldOf(record, "checksums");
   };
   WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
@@ -176,12 +181,17 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& clust
   return users;
 }
 
-absl::Status AddCopiedUsers(Call& call, const OldCluster& old, const json::value& definitions,
-                            const json::value& imported) {
-  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(call, old.name()));
-  if (users.first_names.empty()) {
+absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
+                            const json::value& definitions, const json::value& imported) {
+  Call& call = migration.call();
+  const OldCluster& old = migration.old();
+  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(migration, direction));
+  if (users.first_administrators.empty()) {
     WARREN_ASSIGN_OR_RETURN(const json::array all, old.List("/api/users"));
-    for (const json::value& each : all) users.first_names.insert(TextOf(each, "name"));
+    for (const json::value& each : all) {
+      if (TagsOfUser(each).contains("administrator"))
+        users.first_administrators.insert(TextOf(each, "name"));
+    }
   }
   for (const json::value& each : ListOf(definitions, "users"))
     users.names.insert(TextOf(each, "name"));
@@ -196,9 +206,10 @@ absl::Status AddCopiedUsers(Call& call, const OldCluster& old, const json::value
     }
   }
   const json::object record{{"cluster", old.name()},
-                            {"nodes", ListOfNames(old.node_ids())},
+                            {"id", old.id()},
+                            {"nodes", ListOfNames(old.running_nodes())},
                             {"users", ListOfNames(users.names)},
-                            {"first_users", ListOfNames(users.first_names)},
+                            {"first_administrators", ListOfNames(users.first_administrators)},
                             {"checksums", users.checksums}};
   return StoreGlobal(
       call, json::object{{"name", NameWith(kCopiedUsersPrefix, old.name())}, {"value", record}});
@@ -209,8 +220,9 @@ absl::Status UseRecordedName(Call& call, OldCluster* old) {
     if (!row.name().starts_with(kCopiedUsersPrefix)) return;
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
+    if (old->id().empty() || old->id() != TextOf(record, "id")) return;
     for (const json::value& node : ListOf(record, "nodes")) {
-      if (old->node_ids().contains(TextOf(node))) old->SetName(TextOf(record, "cluster"));
+      if (old->running_nodes().contains(TextOf(node))) old->SetName(TextOf(record, "cluster"));
     }
   };
   return call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 
 #include "cli/call.h"
-#include "cli/migration/old_cluster.h"
+#include "cli/migration/migration.h"
 
 namespace warren::cli {
 
@@ -37,15 +37,17 @@ struct CopiedUsers {
   bool HasChanged(const boost::json::value& row, const boost::json::value* present) const;
 
   std::set<std::string> names;
-  std::set<std::string> first_names;  // All users of that cluster at the first copy.
-  boost::json::value checksums;       // By checksums of the vhost, and then of the owner.
+  std::set<std::string> first_administrators;  // All of that cluster, at the first copy.
+  boost::json::value checksums;                // By checksums of the vhost, and then of the owner.
 };
-absl::StatusOr<CopiedUsers> ReadCopiedUsers(Call& call, const std::string& cluster);
+// A RabbitMQ that was installed again has got no users yet: the record is empty for the way back.
+absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
+                                            Migration::Direction direction);
 // `imported` is `definitions` with the passwords that were kept. Those do not count as copied.
-absl::Status AddCopiedUsers(Call& call, const OldCluster& old,
+absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
                             const boost::json::value& definitions,
                             const boost::json::value& imported);
-// That record also has the cluster's nodes. If one of them is in `old`, gives it the record's name.
+// That record also has the cluster's id and nodes. If they match `old`, gives it the record's name.
 absl::Status UseRecordedName(Call& call, OldCluster* old);
 
 absl::Status StoreGlobal(Call& call, const boost::json::value& parameter);

@@ -119,6 +119,15 @@ class WarrenTest(MoveTest):
         self.new.ctl("delete_user", "left")
         self.assertIn("would return", self.migrate("start", code=69).stderr)
 
+    def test_a_cluster_that_was_installed_again_gets_all_passwords(self):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        self.migrate("abort")
+        self.old = self.start_node("old", management=True)
+        self.old.ctl("add_user", "left", "default-password")
+        self.migrate("back")
+        self.old.ctl("authenticate_user", "left", LOGIN["password"])
+
     def test_passwords_that_were_changed_in_both_clusters_stay_in_both(self):
         self.api("POST", "definitions", {"users": [LOGIN]})
         self.migrate("start")

@@ -211,8 +211,10 @@ class WarrenTest(MigrationTest):
         self.new.ctl("resume_shovel", "relay")
         self.migrate("start")
         self.assertFalse(self.is_paused("relay"))
+        self.old = self.start_node("old", management=True)
+        self.assertIn("another cluster named", self.migrate("start", code=69).stderr)
         self.old.ctl("set_cluster_name", "another")
-        self.assertIn("the URL leads to 'another'", self.migrate("finish", code=69).stderr)
+        self.assertIn("the URL leads to 'another'", self.migrate("start", code=69).stderr)
 
     def test_abort_returns_all_messages(self):
         self.check_abort()
