@@ -181,11 +181,13 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
   return users;
 }
 
-absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
-                            const json::value& definitions, const json::value& imported) {
+absl::Status AddCopiedUsers(const Migration& migration, const json::value& definitions,
+                            const json::value& imported) {
   Call& call = migration.call();
   const OldCluster& old = migration.old();
-  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(migration, direction));
+  // In either direction, the record of another installation is replaced.
+  WARREN_ASSIGN_OR_RETURN(CopiedUsers users,
+                          ReadCopiedUsers(migration, Migration::Direction::kBack));
   if (users.first_administrators.empty()) {
     WARREN_ASSIGN_OR_RETURN(const json::array all, old.List("/api/users"));
     for (const json::value& each : all) {

@@ -44,8 +44,7 @@ struct CopiedUsers {
 absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
                                             Migration::Direction direction);
 // `imported` is `definitions` with the passwords that were kept. Those do not count as copied.
-absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
-                            const boost::json::value& definitions,
+absl::Status AddCopiedUsers(const Migration& migration, const boost::json::value& definitions,
                             const boost::json::value& imported);
 // That record also has the cluster's id and nodes. If they match `old`, gives it the record's name.
 absl::Status UseRecordedName(Call& call, OldCluster* old);
