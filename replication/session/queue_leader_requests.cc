@@ -25,6 +25,17 @@ std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, 
   return views.front();
 }
 
+// Counts the at-most-once letters that the sink has put back for a later attempt. A queue that can
+// hold nothing else is deleted in order to drop them.
+uint64_t CountReturnedLetters(const queue::Machine& machine) {
+  const queue::QueueConfig& config = machine.config();
+  const bool holds_only_letters =
+      config.message_ttl == 0 && config.overflow == queue::Overflow::kRejectPublish;
+  const bool counts =
+      config.dead_letter == queue::DeadLetterStrategy::kAtMostOnce && !holds_only_letters;
+  return counts ? machine.GetCounts().dead_letters : 0;
+}
+
 }  // namespace
 
 void QueueLeader::Answer(const Asker& asker, Reply reply) {
@@ -48,8 +59,9 @@ bool QueueLeader::DelaysRemoval() {
     removal.moved_at = now;
   const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
                           machine_->GetCounts().leased > 0 && applied_ < removal.after;
-  if (!removal.awaited && !may_reject) removal.awaited = removal.passed + dead_letters_.size();
-  const bool is_pending = !removal.awaited || removal.passed < *removal.awaited;
+  const uint64_t letters = dead_letters_.size() + CountReturnedLetters(*machine_);
+  if (!removal.awaited && !may_reject) removal.awaited = removal.passed + letters;
+  const bool is_pending = !removal.awaited || (removal.passed < *removal.awaited && letters > 0);
   const bool awaits_turn = unkept_letters_ > 0 && !reader_.HasFailed();
   if (is_pending && (awaits_turn || now < removal.moved_at + kRemovalStallMaxUs)) return true;
   removal_.reset();
