@@ -79,17 +79,17 @@ bool IsBeingTakenOver(const cluster::Site& site, const cluster::Queue& source) {
   return source.copy_of && (!source.kept || site.switchover_timeout != 0);
 }
 
-// A letter can die again at once, so a long chain of queues, or one that multiplies its messages,
-// would prevent a switchover. Such a letter waits as for a quota, and the new site routes it.
-bool WouldDelaySwitchover(const Topology& topology, const cluster::Queue& source,
-                          const queue::Deaths& deaths, const RoutingResult& routed) {
-  constexpr size_t kAwaitedDeathsMax = 4;
-  if (topology.site().role != cluster::SiteRole::kHandingOver ||
-      topology.settings().protocol < replication::kProtocolTenants)
-    return false;
+bool CanTakeLettersBack(const Topology& topology, const cluster::Queue& source) {
   const QueuePointer* const present = topology.FindVhost(source.vhost)->FindQueue(source.name);
-  if (present == nullptr || (*present)->group != source.group) return false;
-  return deaths.entries().size() > (routed.queue_count() > 1 ? 1 : kAwaitedDeathsMax);
+  return present != nullptr && (*present)->group == source.group &&
+         topology.settings().protocol >= replication::kProtocolTenants;
+}
+
+// Returns whether the message has died twice in a row without the help of a consumer.
+bool HasDiedTwiceAlone(const queue::Deaths& deaths) {
+  const std::vector<queue::Death>& all = deaths.entries();
+  return all.size() > 1 && all[0].reason != queue::DeathReason::kRejected &&
+         all[1].reason != queue::DeathReason::kRejected;
 }
 
 std::vector<QueuePointer> TargetsOf(const RoutingResult& routed) {
@@ -309,7 +309,7 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
   }
   const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
   if (routed == Routed::kHeld) return false;
-  if (routed == Routed::kAwaitsQuota) {
+  if (routed == Routed::kPutAside) {
     PutAside(letter, queue);
     return true;
   }
@@ -334,7 +334,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
     return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kHeld : Routed::kNowhere;
   const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return Routed::kNowhere;
-  if (route_steps_ > kRouteStepsPerTurn) return Routed::kAwaitsQuota;  // See Run().
+  if (route_steps_ > kRouteStepsPerTurn) return Routed::kPutAside;  // See Run().
 
   const Dead dead = AddDeath(letter, queue, *stored);
   const std::string encoded = dead.properties.Encode();
@@ -362,8 +362,43 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
     return Routed::kHeld;
   if (routed.queue_count() == 0) return Routed::kNowhere;
-  if (WouldDelaySwitchover(*topology, queue, dead.deaths, routed)) return Routed::kAwaitsQuota;
-  return SendWithinQuota(letter, queue, routed);
+  const bool multiplies = routed.queue_count() > 1;
+  const bool is_chained = HasDiedTwiceAlone(dead.deaths);
+  if ((multiplies || is_chained) && HasDelayedSwitchover(*topology) &&
+      CanTakeLettersBack(*topology, queue))
+    return Routed::kPutAside;
+  return multiplies && is_chained ? SendWithinRates(letter, queue, routed)
+                                  : SendWithinQuota(letter, queue, routed);
+}
+
+// Letters that multiply or die again could prevent a switchover, for all vhosts. After a while,
+// they are put aside, and the new site routes them.
+bool DeadLetterPublisher::HasDelayedSwitchover(const Topology& topology) {
+  constexpr absl::Duration kGrace = absl::Seconds(2);
+  const cluster::Site& site = topology.site();
+  if (site.role != cluster::SiteRole::kHandingOver) return false;
+  if (std::exchange(switchover_version_, site.version) != site.version)
+    switchover_seen_at_ = platform_.now();
+  return platform_.now() - switchover_seen_at_ > kGrace;
+}
+
+// Queues that dead-letter into each other make millions of copies of one message, and store few of
+// them at a time. So the further copies count as published.
+DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinRates(const Letter& letter,
+                                                                 const cluster::Queue& source,
+                                                                 const RoutingResult& routed) {
+  constexpr absl::Duration kDebtMax = absl::Seconds(1);
+  const std::shared_ptr<VhostQuota> quota = QuotaOf(source);
+  if (quota != nullptr && quota->DelayOf(MessageDemand(1, 1)).time > kDebtMax)
+    return Routed::kPutAside;
+  const uint64_t tickets_before = last_ticket_;
+  const Routed result = SendWithinQuota(letter, source, routed);
+  if (quota == nullptr || last_ticket_ == tickets_before) return result;
+  const uint64_t copies = routed.queue_count() - 1;
+  RateTurn turn;
+  static_cast<void>(
+      quota->Await(MessageDemand(copies, copies * letter.dead.content.size()), &turn));
+  return result;
 }
 
 DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinQuota(const Letter& letter,
@@ -378,7 +413,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinQuota(const Letter& l
   }
   const size_t bytes = letter.dead.content.size();
   if (!fits && !(is_kept && FitsForIdleConsumer(QuotaOf(source), source, bytes, routed)))
-    return Routed::kAwaitsQuota;
+    return Routed::kPutAside;
   // While one target is unavailable, the others would get a copy with each attempt.
   const auto targets = targets_.Poll(letter.group, TargetsOf(routed), letter.answer_count);
   // Targets that do not answer must not stop the dead letters of other queues; see HasRoom().

@@ -151,8 +151,11 @@ class DeadLetterPublisher final : public QueuePublisher {
   void RetryHeld(GroupId source);
   // Returns false if the letter must be held.
   bool Publish(const Letter& letter);
-  enum class Routed : uint8_t { kSent, kNowhere, kHeld, kAwaitsQuota };
+  enum class Routed : uint8_t { kSent, kNowhere, kHeld, kPutAside };
   Routed Route(const Letter& letter, const cluster::Queue& queue);
+  bool HasDelayedSwitchover(const Topology& topology);
+  Routed SendWithinRates(const Letter& letter, const cluster::Queue& source,
+                         const RoutingResult& routed);
   Routed SendWithinQuota(const Letter& letter, const cluster::Queue& source,
                          const RoutingResult& routed);
   std::shared_ptr<VhostQuota> QuotaOf(const cluster::Queue& queue) const;  // Null: unlimited.
@@ -189,6 +192,8 @@ class DeadLetterPublisher final : public QueuePublisher {
   size_t held_bytes_ = 0;       // Of both.
   std::set<GroupId> to_retry_;  // Sources whose held letters may be able to leave.
   TargetPoll targets_;
+  uint64_t switchover_version_ = 0;  // Of the site, during the latest switchover.
+  base::MonotonicTime switchover_seen_at_;
 
   uint64_t last_ticket_ = 0;
   uint64_t last_letter_ = 0;

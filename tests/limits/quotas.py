@@ -201,6 +201,22 @@ class QuotasTest(QuotaCase):
         client.ask("queue.purge", {"queue": "volatile"})
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
+    def test_letters_that_multiply_by_themselves_keep_the_rate(self):
+        self.declare("first", dead_letter_exchange="", dead_letter_routing_key="second")
+        self.declare("second", dead_letter_exchange="amq.fanout")
+        client = self.client()
+        for target in "abc":
+            self.declare(target)
+            client.ask("queue.bind", {"queue": target, "exchange": "amq.fanout"})
+        client.publish_confirmed("first", [b"x"] * 100)
+        self.limit("max-message-rate", 1)
+        for queue in ("second", "first"):
+            self.node.ctl("set_policy", "-p", self.vhost, queue, f"^{queue}$", '{"max-length": 0}')
+        await_that(self.waiting_letters, "letters wait")
+        self.node.ctl("clear_vhost_limits", "-p", self.vhost)
+        await_that(lambda: client.ask("queue.declare", {"queue": "a", "passive": True}).fields["message-count"] == 100,
+                   "all letters arrive")
+
     def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
         self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
         self.declare("source", queue_type="quorum", overflow="reject-publish", dead_letter_exchange="amq.fanout",
