@@ -217,8 +217,13 @@ void QuotaMeter::ReportAll(base::MonotonicTime now) {
   });
   QuotaContext& context = quotas.context();
   context.nodes = static_cast<uint32_t>(reachable.size() + 1);
-  context.is_complete = known >= platform_.count_members();
-  if (has_all_reachable || now - *first_report_at_ >= silence_max) context.is_starting = false;
+  if (context.is_starting) {
+    bool knows_sizes = has_all_reachable;
+    shard_.ForEachGroup(
+        [&](const replication::Group& group) { knows_sizes &= !IsReplaying(group); });
+    context.is_starting = !knows_sizes && now - *first_report_at_ < silence_max;
+  }
+  context.is_complete = !context.is_starting && known >= platform_.count_members();
   const std::vector<std::shared_ptr<VhostQuota>> all = quotas.All();
   for (const std::shared_ptr<VhostQuota>& quota : all) quota->Tick(reachable);
   const bool only_news = now < report_all_at_;

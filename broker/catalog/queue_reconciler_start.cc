@@ -21,13 +21,6 @@ namespace {
 // The members are then read again, and the probe is repeated. Its answer needs only a round trip.
 constexpr absl::Duration kProbeTimeout = absl::Seconds(10);
 
-bool IsBehind(const replication::Group& group) {
-  if (group.core() == nullptr) return false;
-  const raft::EntryId applied = group.last_applied().id;
-  return applied.index < group.core()->last().index &&
-         (group.leader().IsNone() || applied.term < group.core()->term());
-}
-
 }  // namespace
 
 // The command changes nothing, but this node's catalog is up to date when it has been executed.
@@ -137,7 +130,7 @@ void QueueReconciler::CollectGroups() {
         each.config_version = group.request_version();
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr && !IsCopy(type->kind)) each.config = type->config(*group.machine());
-        each.is_behind = each.config.has_value() && IsBehind(group);
+        each.is_behind = each.config.has_value() && IsReplaying(group);
       });
       RunSoon([this, found = std::move(found)]() mutable {
         std::move(found.begin(), found.end(), std::back_inserter(found_));

@@ -100,4 +100,11 @@ uint64_t PendingLettersOf(const replication::Group& group) {
   return ReplicaOf(*group.machine()).CountPendingLetters();
 }
 
+bool IsReplaying(const replication::Group& group) {
+  if (group.core() == nullptr) return false;
+  const raft::EntryId applied = group.last_applied().id;
+  return applied.index < group.core()->last().index &&
+         (group.leader().IsNone() || applied.term < group.core()->term());
+}
+
 }  // namespace warren::broker

@@ -38,4 +38,7 @@ const QueueMachineType* FindTypeOf(const replication::Group& group);
 // Returns the number of at-most-once dead letters that wait at the group's leader, if that is here.
 uint64_t PendingLettersOf(const replication::Group& group);
 
+// Returns whether the replica has entries that it can apply only after an election, as at a start.
+bool IsReplaying(const replication::Group& group);
+
 }  // namespace warren::broker

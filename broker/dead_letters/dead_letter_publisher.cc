@@ -147,6 +147,12 @@ Growth GrowthOf(const cluster::Queue& source, size_t bytes, const RoutingResult&
   return {.demand = demand, .only_moves = routed.queue_count() == 1 && !enters_memory};
 }
 
+// The messages of a node that is down or starting do not count, but they return.
+bool IsRoomUnknown(const VhostQuota& quota) {
+  const QuotaUse stored = quota.Describe()[static_cast<size_t>(Quota::kStoredBytes)];
+  return stored.limit && !stored.used;
+}
+
 // `quota` may be null.
 bool FitsForIdleConsumer(const std::shared_ptr<VhostQuota>& quota, const cluster::Queue& source,
                          size_t bytes, const RoutingResult& routed) {
@@ -446,6 +452,7 @@ bool DeadLetterPublisher::FitsQuota(const Letter& letter, const cluster::Queue& 
     return !quota->IsFarBeyondRoom(demand) ||
            (IsWaitingQueue(source) && FitsReserve(*quota, demand, LetterReserve::kMove));
   }
+  if (IsWaitingQueue(source) && IsRoomUnknown(*quota)) return false;
   QuotaCharge ignored;  // Send() charges each copy.
   return !quota->Reserve(demand, Overdraft::kDeadLetters, &ignored);
 }

@@ -635,6 +635,27 @@ class UpgradeQuotasTest(QuotaCase):
 
 
 class ClusterQuotasTest(QuotaCase):
+    def test_waiting_letters_do_not_take_the_room_of_a_node_that_restarts(self):
+        nodes = self.enterContext(Cluster(management=True))
+        self.node, late = nodes["a"], nodes["c"]
+        self.limit("max-stored-bytes", 10 * QUOTA)
+        client = self.client()
+        self.client(late).ask("queue.declare", {"queue": "backlog", "durable": True})
+        self.declare("source", queue_type="quorum", dead_letter_exchange="amq.fanout")
+        for target in "abcdefgh":
+            self.declare(target)
+            client.ask("queue.bind", {"queue": target, "exchange": "amq.fanout"})
+        client.publish_confirmed("backlog", [BODY] * 75)
+        client.publish_confirmed("source", [BODY] * 20)
+        self.node.ctl("set_policy", "source", "^source$", '{"max-length": 0}')
+        await_that(self.waiting_letters, "letters wait")
+        nodes.await_votes()
+        late.stop()
+        time.sleep(8)  # For their next attempts.
+        late.start()
+        self.await_stored(9 * QUOTA)
+        self.assertLess(self.used("max-stored-bytes"), 12.5 * QUOTA)
+
     def test_nodes_share_the_rates_and_the_size_of_headers_also_after_a_restart(self):
         nodes = self.enterContext(Cluster("abc", management=True))
         self.node = nodes["a"]
