@@ -154,7 +154,8 @@ absl::Status MigrateBack(Migration& migration) {
 
   WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(imported)));
-  WARREN_RETURN_IF_ERROR(AddCopiedUsers(migration, definitions, imported));
+  WARREN_RETURN_IF_ERROR(
+      AddCopiedUsers(migration, Migration::Direction::kBack, definitions, imported));
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));
     migration.scope().vhosts.insert(TextOf(each, "name"));

@@ -113,7 +113,8 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(imported), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
-  WARREN_RETURN_IF_ERROR(AddCopiedUsers(migration, definitions, imported));
+  WARREN_RETURN_IF_ERROR(
+      AddCopiedUsers(migration, Migration::Direction::kIn, definitions, imported));
   Continuity::Watch(migration, definitions, linked);
   Proof::RecordTotals(migration, Proof::Way::kIn);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));

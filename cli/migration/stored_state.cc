@@ -170,7 +170,10 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
     if (row.name() != NameWith(kCopiedUsersPrefix, old.name())) return;
     boost::system::error_code ignored;
     const json::value record = json::parse(row.value().text(), ignored);
-    if (direction == Migration::Direction::kBack && TextOf(record, "id") != old.id()) return;
+    const bool is_earlier =
+        TextOf(record, "id") != old.id() || IsTrue(record, "is_of_earlier_installation");
+    if (direction == Migration::Direction::kBack && is_earlier) return;
+    users.is_of_earlier_installation = is_earlier;
     for (const json::value& each : ListOf(record, "users")) users.names.insert(TextOf(each));
     for (const json::value& each : ListOf(record, "first_administrators"))
       users.first_administrators.insert(TextOf(each));
@@ -181,13 +184,11 @@ absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
   return users;
 }
 
-absl::Status AddCopiedUsers(const Migration& migration, const json::value& definitions,
-                            const json::value& imported) {
+absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
+                            const json::value& definitions, const json::value& imported) {
   Call& call = migration.call();
   const OldCluster& old = migration.old();
-  // In either direction, the record of another installation is replaced.
-  WARREN_ASSIGN_OR_RETURN(CopiedUsers users,
-                          ReadCopiedUsers(migration, Migration::Direction::kBack));
+  WARREN_ASSIGN_OR_RETURN(CopiedUsers users, ReadCopiedUsers(migration, direction));
   if (users.first_administrators.empty()) {
     WARREN_ASSIGN_OR_RETURN(const json::array all, old.List("/api/users"));
     for (const json::value& each : all) {
@@ -209,6 +210,7 @@ absl::Status AddCopiedUsers(const Migration& migration, const json::value& defin
   }
   const json::object record{{"cluster", old.name()},
                             {"id", old.id()},
+                            {"is_of_earlier_installation", users.is_of_earlier_installation},
                             {"nodes", ListOfNames(old.running_nodes())},
                             {"users", ListOfNames(users.names)},
                             {"first_administrators", ListOfNames(users.first_administrators)},

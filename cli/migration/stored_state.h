@@ -38,13 +38,15 @@ struct CopiedUsers {
 
   std::set<std::string> names;
   std::set<std::string> first_administrators;  // All of that cluster, at the first copy.
+  bool is_of_earlier_installation = false;     // Wholly or in part.
   boost::json::value checksums;                // By checksums of the vhost, and then of the owner.
 };
 // A RabbitMQ that was installed again has got no users yet: the record is empty for the way back.
 absl::StatusOr<CopiedUsers> ReadCopiedUsers(const Migration& migration,
                                             Migration::Direction direction);
 // `imported` is `definitions` with the passwords that were kept. Those do not count as copied.
-absl::Status AddCopiedUsers(const Migration& migration, const boost::json::value& definitions,
+absl::Status AddCopiedUsers(const Migration& migration, Migration::Direction direction,
+                            const boost::json::value& definitions,
                             const boost::json::value& imported);
 // That record also has the cluster's id and nodes. If they match `old`, gives it the record's name.
 absl::Status UseRecordedName(Call& call, OldCluster* old);

@@ -128,6 +128,18 @@ class WarrenTest(MoveTest):
         self.migrate("back")
         self.old.ctl("authenticate_user", "left", LOGIN["password"])
 
+    def test_a_changed_password_outlasts_a_new_installation(self):
+        self.api("POST", "definitions", {"users": [LOGIN]})
+        self.migrate("start")
+        self.migrate("abort")
+        self.new.ctl("change_password", "left", "second-password")
+        self.old = self.start_node("old", management=True)
+        self.old.ctl("add_user", "left", "default-password")
+        for step in ("start", "start", "back"):
+            self.migrate(step)
+        for node in (self.new, self.old):
+            node.ctl("authenticate_user", "left", "second-password")
+
     def test_passwords_that_were_changed_in_both_clusters_stay_in_both(self):
         self.api("POST", "definitions", {"users": [LOGIN]})
         self.migrate("start")
