@@ -653,8 +653,8 @@ class ClusterQuotasTest(QuotaCase):
         late.stop()
         time.sleep(8)  # For their next attempts.
         late.start()
-        self.await_stored(9 * QUOTA)
-        self.assertLess(self.used("max-stored-bytes"), 12.5 * QUOTA)
+        stored = await_that(lambda: (used := self.used("max-stored-bytes") or 0) > 9 * QUOTA and used, "the use is known")
+        self.assertLess(stored, 12.5 * QUOTA)
 
     def test_nodes_share_the_rates_and_the_size_of_headers_also_after_a_restart(self):
         nodes = self.enterContext(Cluster("abc", management=True))

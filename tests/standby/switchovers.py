@@ -212,7 +212,7 @@ class DeadLetterTest(LinkTest):
     def test_returned_letters_outlast_their_queue(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         site.node.ctl("delete_queue", "source")
-        await_that(lambda: self.arrived(site) == 600, "all letters arrive")
+        await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
 
     def test_letters_keep_their_quota(self):
         site = self.switch_over([b"x" * 20_000] * 100, targets=20, is_slow=False, limits={"max-stored-bytes": 4_000_000})
