@@ -57,8 +57,8 @@ class TargetPoll {
   std::map<cluster::GroupId, std::set<cluster::GroupId>> pending_;  // The sources, by target.
 };
 
-// Nobody can consume waiting letters, so they would stay for ever in a vhost that they fill. They
-// therefore have reserves that new letters cannot use. The last one is only for the step that can
+// Clients cannot consume waiting letters, which would stay for ever in a vhost that they fill. So
+// these letters have reserves that new ones cannot use. The last is only for the step that can
 // lower the use. It has a limit too, because a consumer may reject each copy.
 enum class LetterReserve : uint8_t { kMove, kIdleConsumer };
 bool FitsReserve(VhostQuota& quota, StoreDemand growth, LetterReserve reserve);
