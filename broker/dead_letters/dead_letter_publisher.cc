@@ -169,16 +169,18 @@ void DeadLetterPublisher::Begin(Platform platform) {
          to_retry_.insert(source);
          WakeUp();
        }});
+  sender_.Begin({.handles = platform_.handles,
+                 .publisher = this,
+                 .now = platform_.now,
+                 .keep_until_measured = platform_.keep_until_measured});
   begun_ = true;
 }
 
 bool DeadLetterPublisher::HasRoom() const {
   if (!begun_ || ExceedsShare(held_bytes_)) return false;
-  if (*reserved_bytes_ + (IsOldestSentStuck() ? 0 : sent_bytes_) >= kMovingBytesMax) return false;
-  size_t bytes = letter_bytes_ + letters_.size() * sizeof(Letter) + waiting_bytes_;
-  if (bytes < kRoomBytes) return true;
-  for (const auto& [group, line] : waiting_) bytes -= IsStuck(line) ? line.bytes : 0;
-  return bytes < kRoomBytes;
+  if (*reserved_bytes_ + sender_.CountSentBytes() >= kMovingBytesMax) return false;
+  const size_t bytes = letter_bytes_ + letters_.size() * sizeof(Letter) + sender_.waiting_bytes();
+  return bytes < kRoomBytes || bytes - sender_.CountStuckBytes() < kRoomBytes;
 }
 
 std::shared_ptr<void> DeadLetterPublisher::Reserve(uint64_t bytes) {
@@ -188,19 +190,7 @@ std::shared_ptr<void> DeadLetterPublisher::Reserve(uint64_t bytes) {
 }
 
 bool DeadLetterPublisher::IsBusy() const {
-  return !letters_.empty() || !parked_.empty() || !waiting_.empty() ||
-         (!sent_.empty() && platform_.now() - sent_.rbegin()->second.at < kStuckAfter);
-}
-
-bool DeadLetterPublisher::IsOldestSentStuck() const {
-  return !sent_.empty() && platform_.now() - sent_.begin()->second.at >= kStuckAfter;
-}
-
-void DeadLetterPublisher::ForgetSent(PublishTicket first, PublishTicket last) {
-  for (auto each = sent_.lower_bound(first); each != sent_.end() && each->first <= last;) {
-    sent_bytes_ -= each->second.bytes;
-    each = sent_.erase(each);
-  }
+  return !letters_.empty() || !parked_.empty() || sender_.IsBusy();
 }
 
 bool DeadLetterPublisher::ExceedsShare(size_t bytes) const {
@@ -208,10 +198,6 @@ bool DeadLetterPublisher::ExceedsShare(size_t bytes) const {
   if (platform_.delayed_bytes_of_shard)
     bytes += platform_.delayed_bytes_of_shard() - delayed_bytes();
   return bytes > kWaitingBytesMax;
-}
-
-bool DeadLetterPublisher::IsStuck(const Waiting& line) const {
-  return platform_.now() - line.moved_at >= kStuckAfter;
 }
 
 void DeadLetterPublisher::Take(GroupId group,
@@ -553,58 +539,10 @@ void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& rou
 }
 
 void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
-  std::shared_ptr<QueueHandle> handle = platform_.handles->Open(target);
-  const auto waiting = waiting_.find(target->group);
-  const size_t bytes = copy.content.size();
-  if (std::shared_ptr<VhostQuota> quota = QuotaOf(*target)) {
-    StoreDemand demand = DemandIn(*target, bytes);
-    demand.in_memory += kMemoryPerMessage;
-    copy.charge = ChargeSent(std::move(quota), demand);
-  }
-  if (waiting == waiting_.end()) {
-    if (TrySend(*handle, copy)) return;
-  } else if (IsStuck(waiting->second) && ExceedsShare(waiting_bytes_ + bytes)) {
-    if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
-    return;
-  }
-  waiting_bytes_ += bytes;
-  Waiting& line = waiting_[target->group];
-  if (line.copies.empty()) line.moved_at = platform_.now();
-  // A stuck copy counts as stored. Otherwise it would block the publishers of healthy queues.
-  if (IsStuck(line) && copy.charge.gauge() == VhostQuota::Gauge::kUnmeasured)
-    copy.charge = QuotaCharge(QuotaOf(*target), VhostQuota::Gauge::kStored, bytes);
-  line.handle = std::move(handle);
-  line.bytes += bytes;
-  line.copies.push_back(std::move(copy));
-}
-
-bool DeadLetterPublisher::TrySend(QueueHandle& handle, Copy& copy) {
-  const size_t bytes = copy.content.size();
-  if (!handle.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
-    return false;
-  while (IsOldestSentStuck()) ForgetSent(sent_.begin()->first, sent_.begin()->first);
-  sent_[copy.ticket] = {.bytes = bytes, .at = platform_.now()};
-  sent_bytes_ += bytes;
-  if (copy.charge.quota() != nullptr)
-    platform_.keep_until_measured(handle.queue()->group, std::move(copy.charge));
-  return true;
-}
-
-void DeadLetterPublisher::OnRoom(QueueHandle& handle) {
-  const GroupId group = handle.queue()->group;
-  const auto found = waiting_.find(group);
-  if (found == waiting_.end()) return;
-  Waiting& line = found->second;
-  while (!line.copies.empty()) {
-    Copy& copy = line.copies.front();
-    const size_t bytes = copy.content.size();
-    if (!TrySend(handle, copy)) return;
-    waiting_bytes_ -= bytes;
-    line.bytes -= bytes;
-    line.moved_at = platform_.now();
-    line.copies.pop_front();
-  }
-  waiting_.erase(found);
+  const bool overflows =
+      sender_.IsStuck(target->group) && ExceedsShare(sender_.waiting_bytes() + copy.content.size());
+  if (!overflows) return sender_.Send(target, std::move(copy), QuotaOf(*target));
+  if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
 }
 
 bool DeadLetterPublisher::MovesProtected(PublishTicket first, PublishTicket last) const {
@@ -643,7 +581,7 @@ bool DeadLetterPublisher::Resolve(PublishTicket ticket, bool confirmed) {
 
 void DeadLetterPublisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                                     PublishOutcome::Kind kind, queue::Refusal) {
-  ForgetSent(first, last);
+  sender_.OnOutcome(first, last);
   // Those with an unknown outcome may still arrive.
   const bool is_refused = kind == PublishOutcome::Kind::kRefused;
   if (letter_of_.empty() && !is_refused) return;

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <set>
 #include <span>
@@ -18,6 +17,7 @@
 
 #include "base/logging.h"
 #include "base/monotonic_time.h"
+#include "broker/dead_letters/copy_sender.h"
 #include "broker/dead_letters/death_headers.h"
 #include "broker/dead_letters/release.h"
 #include "broker/limits/vhost_quotas.h"
@@ -43,8 +43,8 @@ namespace warren::broker {
 //
 // While a target queue has no room, dead letters for it wait here. Once kRoomBytes wait, new ones
 // stay in the logs of their source queues, so that a burst loses nothing. At-most-once dead letters
-// that wait in such a log are dropped if the queue's leader changes. A target is stuck if it has
-// accepted nothing for kStuckAfter; its dead letters then do not count towards kRoomBytes. Once
+// that wait in such a log are dropped if the queue's leader changes. The letters for a stuck
+// target (see CopySender) do not count towards kRoomBytes. Once
 // kWaitingBytesMax bytes wait on the shard, and kRoomBytes of them here, new dead letters for stuck
 // targets are dropped (at-most-once) or retried by their source queues (at-least-once).
 //
@@ -65,7 +65,6 @@ class DeadLetterPublisher final : public QueuePublisher {
   static constexpr size_t kWaitingBytesMax = size_t{64} << 20;
   // For the contents that are being read, and the copies that their queues have not stored yet.
   static constexpr size_t kMovingBytesMax = size_t{32} << 20;
-  static constexpr absl::Duration kStuckAfter = absl::Seconds(5);
 
   struct Platform {
     // Returns the latest topology.
@@ -99,7 +98,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   std::shared_ptr<void> Reserve(uint64_t bytes);  // See DeadLetterSink::Reserve().
   // Returns whether letters have not been stored yet, apart from those that are held.
   bool IsBusy() const;
-  size_t delayed_bytes() const { return held_bytes_ + waiting_bytes_; }
+  size_t delayed_bytes() const { return held_bytes_ + sender_.waiting_bytes(); }
   // Call after each change of a topology that had an unfinished restore.
   void OnRestoreProgress();
   void OnVhostDeleted(const std::string& vhost);  // Its letters are then unroutable.
@@ -109,7 +108,7 @@ class DeadLetterPublisher final : public QueuePublisher {
 
   void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
-  void OnRoom(QueueHandle& handle) override;
+  void OnRoom(QueueHandle& handle) override { sender_.OnRoom(handle); }
   bool MovesProtected(PublishTicket first, PublishTicket last) const override;
 
  private:
@@ -128,23 +127,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     bool failed = false;
     bool is_counted = true;  // False for a move to the waiting queue, which counts the letter.
   };
-  struct Copy {
-    PublishTicket ticket;
-    queue::NewMessage message;
-    base::BytesChain content;
-    QuotaCharge charge = {};  // No queue counts a copy that is on its way.
-  };
-  struct Waiting {  // Copies that wait for room in their queue.
-    std::shared_ptr<QueueHandle> handle;
-    std::deque<Copy> copies;
-    size_t bytes = 0;
-    // When the queue last accepted a copy, or the first one began to wait.
-    base::MonotonicTime moved_at;
-  };
-  struct Sent {  // A copy without an outcome.
-    size_t bytes = 0;
-    base::MonotonicTime at;
-  };
+  using Copy = CopySender::Copy;
 
   void WakeUp();
   void Run();
@@ -168,11 +151,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed);
   void Send(const QueuePointer& target, Copy copy);
-  bool TrySend(QueueHandle& handle, Copy& copy);  // Returns false if the queue has no room.
-  bool ExceedsShare(size_t bytes) const;          // For the bytes that are held or wait.
-  bool IsOldestSentStuck() const;
-  void ForgetSent(PublishTicket first, PublishTicket last);
-  bool IsStuck(const Waiting& line) const;
+  bool ExceedsShare(size_t bytes) const;  // For the bytes that are held or wait.
   // Counts and logs at-most-once dead letters that the queue has not accepted.
   void Drop(const cluster::Queue& target, uint64_t letters);
   // Records the outcome of a copy. Returns false if its dead letter is at-most-once.
@@ -199,10 +178,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   uint64_t last_letter_ = 0;
   absl::flat_hash_map<uint64_t, uint64_t> letter_of_;  // By ticket; only for at-least-once letters.
   absl::flat_hash_map<uint64_t, Unconfirmed> unconfirmed_;
-  absl::flat_hash_map<GroupId, Waiting> waiting_;  // By target queue.
-  size_t waiting_bytes_ = 0;
-  std::map<PublishTicket, Sent> sent_;  // Each is forgotten after kStuckAfter.
-  size_t sent_bytes_ = 0;
+  CopySender sender_;
   const std::shared_ptr<uint64_t> reserved_bytes_ = std::make_shared<uint64_t>(0);
   absl::btree_map<GroupId, queue::ConfirmDeadLetters> answers_;
 };
