@@ -24,6 +24,13 @@ size_t allocations = 0;  // Counts the allocations of this test program.
 
 }  // namespace
 
+#if defined(__has_feature)
+#define WARREN_COUNTS_ALLOCATIONS !__has_feature(thread_sanitizer)
+#else
+#define WARREN_COUNTS_ALLOCATIONS 1
+#endif
+
+#if WARREN_COUNTS_ALLOCATIONS
 // NOLINTBEGIN(misc-definitions-in-headers)
 [[gnu::noinline]] void* operator new(size_t bytes) {
   ++allocations;
@@ -33,6 +40,7 @@ size_t allocations = 0;  // Counts the allocations of this test program.
 [[gnu::noinline]] void operator delete(void* memory) noexcept { std::free(memory); }
 [[gnu::noinline]] void operator delete(void* memory, size_t) noexcept { std::free(memory); }
 // NOLINTEND(misc-definitions-in-headers)
+#endif
 
 namespace warren::raft::codec_message_test {
 namespace {
@@ -207,6 +215,7 @@ TEST(MessageCodecTest, StateOfASnapshotIsSharedAndNotCopied) {
 }
 
 TEST(MessageCodecTest, ReusedMessageAllocatesNothing) {
+  if (!(WARREN_COUNTS_ALLOCATIONS)) GTEST_SKIP() << "ThreadSanitizer has its own operator new";
   const base::Bytes append = EncodeMessage(kGroup, ExampleWithEntries()).Flatten();
   const base::Bytes answer = EncodeMessage(kGroup, Example(MessageType::kAppendResponse)).Flatten();
   Message message;
