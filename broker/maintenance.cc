@@ -37,8 +37,8 @@ std::vector<NodeId> WorkingVoters(const replication::Group& group, const Shard& 
   std::vector<NodeId> working = {status.id};
   for (const raft::PeerStatus& peer : status.peers) {
     // The time of the last message is not relevant, because members of an idle group send none.
-    const bool follows =
-        peer.progress.state == raft::ProgressState::kReplicate && !peer.progress.amnesiac;
+    const bool follows = peer.progress.state == raft::ProgressState::kReplicate &&
+                         !peer.progress.amnesiac && !peer.progress.is_being_promoted;
     if (peer.node != status.id && follows && shard.Trusts(peer.node)) working.push_back(peer.node);
   }
   const raft::NodeSet stalled = group.stalled();

@@ -157,7 +157,9 @@ absl::Status ReportMembers(const Context& context, const Question& question, Rep
     row.set_node(member_list.NameOf(peer.node));
     // Members of idle queues send no messages, so this depends on the node only.
     row.set_state(member_list.IsUp(peer.node) ? "follower" : "noproc");
-    row.set_membership(std::string(MembershipName(status.membership, peer.node)));
+    row.set_membership(std::string(peer.progress.is_being_promoted
+                                       ? "learner"
+                                       : MembershipName(status.membership, peer.node)));
     row.set_last(peer.progress.match.value());
     row.set_term(status.hard_state.term.value());
   }

@@ -201,6 +201,28 @@ TEST(RaftMembershipTest, RemovedMemberIsNeededUntilAMajorityKnowsOfTheRemoval) {
   EXPECT_TRUE(leader.core().MembershipIsSettled());
 }
 
+TEST(RaftMembershipTest, PromotionIsAnnouncedAtOnceAndCountsWhenItIsConfirmed) {
+  Config config = GroupConfig();
+  config.liveness = Liveness::kNode;
+  Membership members = VotersOnly({1, 2});
+  members.learners = {NodeId(3)};
+  RaftMember leader = NewLeader(members, config);
+  leader.ProposeChange(MakeChange({AddVoter(3)}));
+  leader.Run();
+  leader.Receive(MakeAck({.from = 3}, 2));
+  leader.Receive(MakeAck({.from = 2}, 2));
+  std::vector<Message> sent;
+  leader.Run(sent);
+  ASSERT_EQ(sent.size(), 2);
+  for (const Message& message : sent) EXPECT_EQ(message.commit, Index(2));
+  EXPECT_TRUE(leader.core().GetStatus().peers.back().progress.is_being_promoted);
+
+  Message confirmation = MakeAck({.from = 3}, 2);
+  confirmation.commit = Index(2);
+  leader.Receive(confirmation);
+  EXPECT_FALSE(leader.core().GetStatus().peers.back().progress.is_being_promoted);
+}
+
 TEST(RaftMembershipTest, RemovedMemberDoesNotDisturb) {
   RaftCluster cluster({1, 2, 3});
   cluster.Elect(1);

@@ -150,6 +150,11 @@ bool Leader::HasCommittedInTerm() const {
 }
 
 void Leader::OnMembershipChanged() {
+  const bool has_heartbeats = member_.config.liveness == Liveness::kGroup;
+  for (Peer& peer : peers_) {
+    if (!has_heartbeats && peer.progress.learner && member_.membership.IsVoter(peer.id))
+      peer.progress.promoted_at = member_.log.CommitIndex();
+  }
   peers_.Follow(member_.membership, member_.log.Last().index);
   if (!member_.IsVoter()) return;
   if (MaybeCommit()) {
@@ -157,8 +162,9 @@ void Leader::OnMembershipChanged() {
     if (member_.sends_commits_at_once) BroadcastAppend(SendMode::kEvenIfEmpty);
   }
   AnswerConfirmedReads();  // The new membership may need fewer confirmations.
-  // Probe new members now instead of at the next proposal.
-  BroadcastAppend(SendMode::kEntries);
+  // Probe new members now instead of at the next proposal. The others need the commit index: until
+  // then they use the old membership, which may have no majority without this leader.
+  BroadcastAppend(member_.sends_commits_at_once ? SendMode::kEntries : SendMode::kEvenIfEmpty);
   if (!member_.membership.IsVoter(transferee_)) transferee_ = NodeId();
 }
 

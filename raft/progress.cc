@@ -100,6 +100,7 @@ ProgressView Progress::View() const {
           .active = active,
           .window_full = window_.IsFull(),
           .amnesiac = amnesiac,
+          .is_being_promoted = known_commit < promoted_at,
           .inflight = window_.count()};
 }
 

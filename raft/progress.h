@@ -26,6 +26,9 @@ struct ProgressView {
   bool active = false;
   bool window_full = false;
   bool amnesiac = false;  // See Progress::amnesiac.
+  // The member has not confirmed that it knows of its promotion. If the leader failed now, the
+  // others might still use the old membership.
+  bool is_being_promoted = false;
   size_t inflight = 0;
 };
 
@@ -85,6 +88,7 @@ class Progress {
   // As last reported by the member: it replicates, but does not count for quorum checks.
   bool amnesiac = false;
   Index known_commit;    // Commit index that the member has confirmed (Liveness::kNode).
+  Index promoted_at;     // The commit index when this leader made it a voter (Liveness::kNode).
   bool loading = false;  // A LoadRequest for this member is pending.
   // Acknowledgements from earlier incarnations of the member are ignored. Set when the member lost
   // part of its disk during this leadership.

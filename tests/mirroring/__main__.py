@@ -35,7 +35,7 @@ def bodies(first, end, size=0):
 
 
 def take_all(node, name):
-    count = node.client().ask("queue.declare", {"queue": name, "passive": True}).fields["message-count"]
+    count = declare(node, name, passive=True)["message-count"]
     client = subscribe(node, name, **{"no-ack": True})
     return [client.next().body for _ in range(count)]
 
