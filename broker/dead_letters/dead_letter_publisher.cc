@@ -79,10 +79,11 @@ bool IsBeingTakenOver(const cluster::Site& site, const cluster::Queue& source) {
   return source.copy_of && (!source.kept || site.switchover_timeout != 0);
 }
 
-bool CanTakeLettersBack(const Topology& topology, const cluster::Queue& source) {
+// A switchover would have to wait for the copy of each new waiting queue.
+bool ShouldTakeLettersBack(const Topology& topology, const cluster::Queue& source) {
   const QueuePointer* const present = topology.FindVhost(source.vhost)->FindQueue(source.name);
-  return present != nullptr && (*present)->group == source.group &&
-         topology.settings().protocol >= replication::kProtocolTenants;
+  return topology.site().role == cluster::SiteRole::kHandingOver && source.is_on_disk() &&
+         !source.owner && present != nullptr && (*present)->group == source.group;
 }
 
 // Returns whether the message has died twice in a row without the help of a consumer.
@@ -357,7 +358,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   const bool multiplies = routed.queue_count() > 1;
   const bool is_chained = HasDiedTwiceAlone(dead.deaths);
   if ((multiplies || is_chained) && HasDelayedSwitchover(*topology) &&
-      CanTakeLettersBack(*topology, queue))
+      topology->settings().protocol >= replication::kProtocolTenants)
     return Routed::kPutAside;
   return multiplies && is_chained ? SendWithinRates(letter, queue, routed)
                                   : SendWithinQuota(letter, queue, routed);
@@ -467,6 +468,11 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
       topology->FindVhost(source->vhost)->FindQueue(declaration.name);
   if (waiting != nullptr && !parked_.contains(letter.group))
     return SendAside(source, waiting, std::move(copy));
+  if (!parked_.contains(letter.group) && ShouldTakeLettersBack(*topology, *source)) {
+    platform_.logger.Info("dead_letter.returned",
+                          {{"queue", source->name}, {"vhost", source->vhost}});
+    return Return(source, std::move(copy));
+  }
   held_bytes_ += copy.content.size();
   copy.charge =
       ChargeSent(QuotaOf(*source), {.bytes = copy.content.size(), .in_memory = kMemoryPerMessage});
@@ -501,6 +507,10 @@ void DeadLetterPublisher::SendAside(const QueuePointer& source, const QueuePoint
     return Send(*waiting, std::move(copy));
   platform_.logger.Warning("dead_letter.at_risk",
                            {{"queue", source->name}, {"vhost", source->vhost}});
+  Return(source, std::move(copy));
+}
+
+void DeadLetterPublisher::Return(const QueuePointer& source, Copy copy) {
   if (!Resolve(copy.ticket, /*confirmed=*/false)) Send(source, std::move(copy));
 }
 

@@ -147,6 +147,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   void PutAside(const Letter& letter, const QueuePointer& source);
   // `waiting` is null if the source has no suitable waiting queue.
   void SendAside(const QueuePointer& source, const QueuePointer* waiting, Copy copy);
+  void Return(const QueuePointer& source, Copy copy);  // The source retries the letter later.
   void OnWaitingQueue(const QueuePointer& source, const DirectoryResult<QueueDeclared>& result);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed);

@@ -73,8 +73,8 @@ void FlowGateway::AdvanceSwitchover(const Polling& poll) {
     work.quiet_at = poll.time;
   } else if (work.phase == Phase::kDraining) {
     if (work.safe_rounds < 2 || !cut_ || cut_->time < work.final_cut) return;
-    if (LacksQueues(*cut_, context_.state()))
-      return reader_.fail("the standby does not have all queues");
+    // The last dead letters may have needed a new queue.
+    if (LacksQueues(*cut_, context_.state())) return;
     work.phase = Phase::kComparing;
   } else if (work.phase == Phase::kComparing && poll.wants_digests) {
     work.phase = Phase::kAwaitingReady;

@@ -91,6 +91,12 @@ bool IsLocalParameter(std::string_view name) {
 Refusal CheckRole(const Command& command, const State& state) {
   const Site& site = *state.site();
   if (site.ServesClients()) return std::nullopt;
+  // The last dead letters may need a queue to wait in. Clients cannot declare that name.
+  const auto* const declaration = std::get_if<DeclareQueue>(&command);
+  if (site.role == SiteRole::kHandingOver && declaration != nullptr &&
+      declaration->name.starts_with("amq.dead-letters-") &&
+      state.settings().protocol >= replication::kProtocolTenants)
+    return std::nullopt;
   if (std::visit([&state](const auto& each) { return IsLocalStep(each, state); }, command))
     return std::nullopt;
   return NotTheActiveSite(site);

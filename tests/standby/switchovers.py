@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import os
 import subprocess
 import time
@@ -206,13 +207,38 @@ class DeadLetterTest(LinkTest):
 
     def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
-        self.assertIn("dead_letter.at_risk", self.old_log())
+        self.assertEqual(set(re.findall(r"dead_letter\.\w+", self.old_log())), {"dead_letter.returned"})
         await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
 
     def test_returned_letters_outlast_their_queue(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         site.node.ctl("delete_queue", "source")
         await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
+
+    def check_letters_without_a_lasting_queue(self, fields, is_deleted):
+        sites = self.enterContext(Sites())
+        sites.east.node.ctl("set_vhost_limits", '{"max-stored-bytes": 1000000000}')
+        declare_dead_letter_route(sites.east, {})
+        client = sites.east.node.client()
+        ask(client, "queue.delete", {"queue": "source"})
+        ask(client, "queue.declare", {"queue": "source", **fields})
+        publish(sites.east, "source", [b"x"] * 1000)
+        sites.await_copy()
+        ask(client, "basic.consume", {"queue": "source"})
+        for _ in range(1000):
+            self.assertEqual(client.next().name, "basic.deliver")
+        client.say("basic.nack", {"delivery-tag": 1000, "multiple": True, "requeue": False})
+        client.ask(*(("queue.delete", {"queue": "source"}) if is_deleted else ("queue.declare", {"queue": "source", **fields})))
+        with switching_over(sites.west, 4 * TIMEOUT) as switchover:
+            self.assertEqual(switchover.wait(), 0)
+        sites.exchange_roles()
+        await_that(lambda: self.arrived(sites.west) == 1000, lambda: f"all arrive: {self.arrived(sites.west)}", 2 * TIMEOUT)
+
+    def test_the_new_site_routes_the_slow_letters_of_a_deleted_queue(self):
+        self.check_letters_without_a_lasting_queue({"durable": True}, is_deleted=True)
+
+    def test_the_new_site_routes_the_slow_letters_of_a_queue_in_memory(self):
+        self.check_letters_without_a_lasting_queue({"durable": False}, is_deleted=False)
 
     def test_letters_keep_their_quota(self):
         site = self.switch_over([b"x" * 20_000] * 100, targets=20, is_slow=False, limits={"max-stored-bytes": 4_000_000})
