@@ -189,6 +189,28 @@ TEST(QueueLeaderDeadLetterTest, RemovalWaitsUntilTheLettersHaveHadTheirTurn) {
   EXPECT_EQ(remove(), absl::StatusCode::kOk);
 }
 
+TEST(QueueLeaderDeadLetterTest, RemovalOutlastsTheBackOffOfAReturnedLetter) {
+  FakeGroup group;
+  group.cluster_protocol = kProtocolTenants;
+  Sink sink;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.dead_letters = &sink});
+  ExpireAtMostOnce(0, replica, group);
+  queue::Publish publish{.stamp = StampFor(SessionId(77), 1, 1), .messages = {}};
+  publish.messages.emplace_back().death = queue::DeathReason::kRejected;
+  const std::vector<base::BytesChain> contents = {base::BytesChain(base::Bytes::Copy("returned"))};
+  replica.OnMessage(NodeId(2), NodeId(1),
+                    CommandOf(publish.stamp, PackContents(publish, contents)));
+  group.Commit(replica);
+  uint64_t seconds = 0;
+  for (; seconds < 100; ++seconds, group.now = group.now + queue::kSecond) {
+    replica.OnMessage(NodeId(2), NodeId(1), Request{.id = RequestId(1), .what = queue::Remove()});
+    group.Commit(replica);
+    if (group.Take<Reply>().at(0).code == absl::StatusCode::kOk) break;
+  }
+  EXPECT_GT(seconds * queue::kSecond, queue::QueueConfig().dead_letter_retry_max);
+  EXPECT_LT(seconds, 100u);
+}
+
 TEST(QueueLeaderDeadLetterTest, QueueExpiresOnlyAfterItsExpiredMessages) {
   FakeGroup group;
   group.cluster_protocol = kProtocolTenants;

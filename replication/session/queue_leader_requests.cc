@@ -59,11 +59,14 @@ bool QueueLeader::DelaysRemoval() {
     removal.moved_at = now;
   const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
                           machine_->GetCounts().leased > 0 && applied_ < removal.after;
-  const uint64_t letters = dead_letters_.size() + CountReturnedLetters(*machine_);
+  const uint64_t returned = CountReturnedLetters(*machine_);
+  const uint64_t letters = dead_letters_.size() + returned;
   if (!removal.awaited && !may_reject) removal.awaited = removal.passed + letters;
   const bool is_pending = !removal.awaited || (removal.passed < *removal.awaited && letters > 0);
   const bool awaits_turn = unkept_letters_ > 0 && !reader_.HasFailed();
-  if (is_pending && (awaits_turn || now < removal.moved_at + kRemovalStallMaxUs)) return true;
+  const uint64_t back_off = returned > 0 ? machine_->config().dead_letter_retry_max : 0;
+  if (is_pending && (awaits_turn || now < removal.moved_at + back_off + kRemovalStallMaxUs))
+    return true;
   removal_.reset();
   return false;
 }
