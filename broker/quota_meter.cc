@@ -44,6 +44,7 @@ uint64_t MemoryOfMessages(const replication::Group& group, const queue::Counts& 
 QuotaMeter::QuotaMeter(Platform platform)
     : platform_(std::move(platform)), shard_(*platform_.shard) {
   shard_.CollectChanges();
+  ++platform_.quotas->context().replaying_shards;
 }
 
 void QuotaMeter::Tick() {
@@ -60,9 +61,28 @@ void QuotaMeter::Run() {
   const base::MonotonicTime now = shard_.Now();
   has_timer_ = platform_.quotas->HasLimits();
   if (has_timer_) shard_.CallAt(now + kMeterEvery, [this] { Run(); });
+  const bool ends_replay = is_replaying_ && HasReplayed(now);
+  if (ends_replay) measure_all_at_ = now;
   if (has_timer_ || now >= measure_all_at_) MeasureChanged(now);
+  if (ends_replay) {
+    is_replaying_ = false;
+    --platform_.quotas->context().replaying_shards;
+  }
   ReleaseReservations();
   if (platform_.reports) ReportAll(now);
+}
+
+// A group may never get a leader, so it is awaited only for some seconds.
+bool QuotaMeter::HasReplayed(base::MonotonicTime now) {
+  if (!first_run_at_) first_run_at_ = now;
+  const bool awaits_leaders = now - *first_run_at_ < kReportMissingAfter * shard_.timeout_factor();
+  bool is_replaying = false;
+  shard_.ForEachGroup([&](const replication::Group& group) {
+    const bool may_count =
+        group.leader().IsNone() ? awaits_leaders : group.leader() == shard_.self();
+    is_replaying |= may_count && IsReplaying(group);
+  });
+  return !is_replaying;
 }
 
 void QuotaMeter::ChargeUntilFreed(const std::shared_ptr<const cluster::Queue>& record) {
@@ -217,23 +237,20 @@ void QuotaMeter::ReportAll(base::MonotonicTime now) {
   });
   QuotaContext& context = quotas.context();
   context.nodes = static_cast<uint32_t>(reachable.size() + 1);
-  if (context.is_starting) {
-    bool knows_sizes = has_all_reachable;
-    shard_.ForEachGroup(
-        [&](const replication::Group& group) { knows_sizes &= !IsReplaying(group); });
-    context.is_starting = !knows_sizes && now - *first_report_at_ < silence_max;
-  }
-  context.is_complete = !context.is_starting && known >= platform_.count_members();
+  const bool knows_own = context.replaying_shards == 0;
+  if ((knows_own && has_all_reachable) || now - *first_report_at_ >= silence_max)
+    context.is_starting = false;
+  context.is_complete = knows_own && !context.is_starting && known >= platform_.count_members();
   const std::vector<std::shared_ptr<VhostQuota>> all = quotas.All();
   for (const std::shared_ptr<VhostQuota>& quota : all) quota->Tick(reachable);
   const bool only_news = now < report_all_at_;
-  if (!only_news) report_all_at_ = now + kReportAllEvery;
-  Send(VhostQuotas::TakeNote(all, only_news));
+  if (!only_news && knows_own) report_all_at_ = now + kReportAllEvery;
+  Send(quotas.TakeNote(all, only_news));
 }
 
 void QuotaMeter::Report(const std::string& vhost) {
   if (const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(vhost))
-    Send(VhostQuotas::TakeNote({quota}, /*only_news=*/true));
+    Send(platform_.quotas->TakeNote({quota}, /*only_news=*/true));
 }
 
 // Always uses the same shard, so that notes arrive in order.

@@ -62,6 +62,7 @@ class QuotaMeter {
   };
 
   void Run();
+  bool HasReplayed(base::MonotonicTime now);
   void MeasureOldRecords();
   void MeasureChanged(base::MonotonicTime now);
   // Returns false if the result may be too high; repeat the call later then.
@@ -82,6 +83,8 @@ class QuotaMeter {
   base::MonotonicTime measure_all_at_;
   base::MonotonicTime report_all_at_;
   std::optional<base::MonotonicTime> first_report_at_;
+  std::optional<base::MonotonicTime> first_run_at_;
+  bool is_replaying_ = true;
   bool has_timer_ = false;
 };
 

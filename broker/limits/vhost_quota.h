@@ -34,8 +34,9 @@ struct QuotaContext {
   std::atomic<uint64_t> default_memory_bytes = UINT64_MAX;  // For each vhost on this node.
   std::atomic<uint32_t> nodes = 1;                          // This one, and the reachable ones.
   std::atomic<bool> has_memory_alarm = false;               // Of this node.
-  std::atomic<bool> is_complete = false;  // All other nodes have reported recently.
-  std::atomic<bool> is_starting = false;  // The first reports of the other nodes are awaited.
+  std::atomic<bool> is_complete = false;       // All other nodes have reported recently.
+  std::atomic<bool> is_starting = false;       // The first reports of the other nodes are awaited.
+  std::atomic<uint32_t> replaying_shards = 0;  // They do not know the sizes of their queues yet.
 };
 
 // The use of a vhost on one node.

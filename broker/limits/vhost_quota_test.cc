@@ -32,7 +32,7 @@ class VhostQuotaTest : public ::testing::Test {
   std::shared_ptr<VhostQuota> On(size_t node) { return nodes_[node].Find("v"); }
   void Exchange() {
     for (size_t from = 0; from < 3; ++from) {
-      const std::string note = VhostQuotas::TakeNote(nodes_[from].All(), /*only_news=*/false);
+      const std::string note = nodes_[from].TakeNote(nodes_[from].All(), /*only_news=*/false);
       for (const size_t to : {(from + 1) % 3, (from + 2) % 3})
         ASSERT_TRUE(nodes_[to].OnNote(raft::NodeId(from + 1), note));
     }
@@ -176,11 +176,23 @@ TEST_F(VhostQuotaTest, DeadLettersGrowOnlySoFar) {
 TEST_F(VhostQuotaTest, TruncatedNoteHasNoEffect) {
   Limit(&cluster::VhostLimits::max_stored_bytes, 1000);
   const QuotaCharge stored(On(1), VhostQuota::Gauge::kStored, 1000);
-  std::string note = VhostQuotas::TakeNote(nodes_[1].All(), /*only_news=*/false);
+  std::string note = nodes_[1].TakeNote(nodes_[1].All(), /*only_news=*/false);
   note.pop_back();
   EXPECT_TRUE(nodes_[0].OnNote(raft::NodeId(2), note));
   EXPECT_TRUE(On(0)->HasRoomFor({1000}, Overdraft::kNone));
   EXPECT_EQ(nodes_[0].LastNoteOf(raft::NodeId(2)), std::nullopt);
+}
+
+TEST_F(VhostQuotaTest, UseIsUnknownWhileAnotherNodeReplaysItsQueues) {
+  Exchange();
+  nodes_[0].context().is_complete = true;
+  nodes_[1].context().replaying_shards = 1;
+  Exchange();
+  EXPECT_FALSE(nodes_[0].context().is_complete);
+  EXPECT_EQ(nodes_[0].LastNoteOf(raft::NodeId(2)), std::nullopt);
+  nodes_[1].context().replaying_shards = 0;
+  Exchange();
+  EXPECT_NE(nodes_[0].LastNoteOf(raft::NodeId(2)), std::nullopt);
 }
 
 }  // namespace

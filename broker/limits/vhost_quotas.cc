@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kQuotaNotePrefix("\0\0\0\0\0\0\0\0\4", 9);
 constexpr uint64_t kReportedNumberMax = uint64_t{1} << 50;  // Prevents that sums overflow.
+enum NoteExtent : uint8_t { kOnlyNews, kWholeUse, kPartOfUse };
 
 }  // namespace
 
@@ -56,9 +57,10 @@ bool VhostQuotas::HasLimits() const {
 // ---- Notes between nodes ------------------------------------------------------------------------
 
 std::string VhostQuotas::TakeNote(const std::vector<std::shared_ptr<VhostQuota>>& vhosts,
-                                  bool only_news) {
+                                  bool only_news) const {
   std::string note(kQuotaNotePrefix);
-  base::PutFixed8(&note, only_news ? 0 : 1);
+  const NoteExtent extent = only_news ? kOnlyNews : kWholeUse;
+  base::PutFixed8(&note, context_.replaying_shards > 0 ? kPartOfUse : extent);
   const size_t head_bytes = note.size();
   for (const std::shared_ptr<VhostQuota>& quota : vhosts) {
     const std::optional<QuotaReport> report = quota->TakeReport(only_news);
@@ -75,7 +77,12 @@ std::string VhostQuotas::TakeNote(const std::vector<std::shared_ptr<VhostQuota>>
 bool VhostQuotas::OnNote(raft::NodeId from, std::string_view note) {
   if (!note.starts_with(kQuotaNotePrefix)) return false;
   base::Reader reader(note.substr(kQuotaNotePrefix.size()));
-  const bool is_complete = reader.Fixed8() == 1;
+  const uint8_t extent = reader.Fixed8().value_or(kOnlyNews);
+  if (extent == kPartOfUse) {
+    context_.is_complete = false;
+    const absl::MutexLock lock(&mutex_);
+    last_notes_.erase(from);
+  }
   const auto next = [&] { return std::min(reader.Varint64().value_or(0), kReportedNumberMax); };
   while (!reader.AtEnd()) {
     const std::shared_ptr<VhostQuota> quota = Find(reader.LengthPrefixed().value_or(""));
@@ -85,7 +92,7 @@ bool VhostQuotas::OnNote(raft::NodeId from, std::string_view note) {
     if (quota != nullptr) quota->OnReport(from, report);
   }
   const absl::MutexLock lock(&mutex_);
-  if (is_complete) last_notes_[from] = context_.clock->Now();
+  if (extent == kWholeUse) last_notes_[from] = context_.clock->Now();
   return true;
 }
 

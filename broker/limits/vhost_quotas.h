@@ -34,10 +34,10 @@ class VhostQuotas {
 
   // Returns a note with the reports of these vhosts; see VhostQuota::TakeReport(). It is empty if
   // `only_news` is set and there are none.
-  static std::string TakeNote(const std::vector<std::shared_ptr<VhostQuota>>& vhosts,
-                              bool only_news);
+  std::string TakeNote(const std::vector<std::shared_ptr<VhostQuota>>& vhosts,
+                       bool only_news) const;
   bool OnNote(raft::NodeId from, std::string_view note);  // False if it is of another kind.
-  std::optional<base::MonotonicTime> LastNoteOf(raft::NodeId node) const;  // With all vhosts.
+  std::optional<base::MonotonicTime> LastNoteOf(raft::NodeId node) const;  // With its whole use.
 
  private:
   QuotaContext context_;
