@@ -40,7 +40,8 @@ constexpr absl::Duration kWatchInterval = absl::Milliseconds(100);
 constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
-// Further time for links that linger, in which other nodes can take them over.
+// Further time for links that linger, in which other nodes can take them over. Longer than two
+// intervals between the counts of a backlog.
 constexpr absl::Duration kLingerTimeout = absl::Seconds(14);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
 constexpr size_t kHandshakesMax = 32;
@@ -327,6 +328,16 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     if (!links_.IsIdle()) select_timer_.Set(LinkLease::kRenewInterval, [this] { Select(); });
   }
 
+  uint64_t CountLingeringMessages() {
+    const auto count = [this] {
+      uint64_t messages = 0;
+      for (const LinkStatus& link : links_.ListLingering())
+        messages += link.backlog.value_or(0) + link.held_messages;
+      return messages;
+    };
+    return OnContext<absl::StatusOr<uint64_t>>(count).value_or(UINT64_MAX);
+  }
+
   // Waits for the connections, so that messages without acknowledgement return to their queues.
   void StopAll() {
     auto done = std::make_shared<base::Notification>();
@@ -338,7 +349,14 @@ class LinkSupervisorImpl final : public LinkSupervisor {
       links_.StopAll([done] { done->Notify(); });
       *lingers = !links_.ListLingering().empty();
     });
-    if (done->WaitFor(kStopAllTimeout) || !*lingers || done->WaitFor(kLingerTimeout)) return;
+    if (done->WaitFor(kStopAllTimeout) || !*lingers) return;
+    for (uint64_t left = CountLingeringMessages();;) {
+      if (done->WaitFor(kLingerTimeout)) return;
+      const uint64_t before = std::exchange(left, CountLingeringMessages());
+      if (left >= before) break;
+      platform_.log.Info("link.delays_stop", {{"messages", left}});
+      if (platform_.prolongs_stop) platform_.prolongs_stop();
+    }
     asio::post(context_, [this] { links_.AbandonLingering(); });
     (void)done->WaitFor(kCloseTimeout);
   }

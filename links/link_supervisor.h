@@ -53,6 +53,7 @@ class LinkSupervisor {
     // Called when the state of a link of this node has changed, or the link was deleted. Must not
     // block. May be null.
     std::function<void(const LinkStatus&, LinkChange)> changed{};
+    std::function<void()> prolongs_stop{};  // See Stop(), on whose thread it runs. May be null.
   };
   // `providers` must outlive the supervisor.
   static std::unique_ptr<LinkSupervisor> Start(Platform platform,
@@ -61,7 +62,8 @@ class LinkSupervisor {
   virtual ~LinkSupervisor() = default;
 
   // Stops all links, and waits until their connections are closed, for six seconds at most, or 21
-  // if a link lingers. Must be called before the broker is stopped.
+  // if a link lingers. While the backlog of such links shrinks, calls `prolongs_stop` and waits
+  // longer. Must be called before the broker is stopped.
   virtual void Stop() = 0;
 
   // This node runs links only while this is true; initially it is false. Returns without waiting

@@ -328,6 +328,16 @@ int Serve(const CommandLine& line, Config config, const Assembled& assembled, Pr
       begins_anew = true;
       Signals::Wake();
     };
+    std::optional<EndAfter> end_after;
+    const auto limit_stop = [&] {
+      end_after.emplace(config.node.shutdown_timeout + kStopGrace,
+                        [logger] { logger.Error("server.stop_timeout"); });
+    };
+    platform.prolongs_stop = [&] {
+      limit_stop();
+      const absl::Duration more = config.node.shutdown_timeout + 2 * kStopGrace;
+      service.Send(absl::StrCat("EXTEND_TIMEOUT_USEC=", absl::ToInt64Microseconds(more)));
+    };
     auto started = Start(config, std::move(platform));
     if (!started.ok()) {
       if (begins_anew) continue;
@@ -344,8 +354,7 @@ int Serve(const CommandLine& line, Config config, const Assembled& assembled, Pr
     });
     logger.Info("server.stopping", {{"within", config.node.shutdown_timeout}});
     service.Send(goes_on ? "STATUS=restarting after a reset" : "STOPPING=1\nSTATUS=stopping");
-    const EndAfter end_after(config.node.shutdown_timeout + kStopGrace,
-                             [logger] { logger.Error("server.stop_timeout"); });
+    limit_stop();
     (*started)->Stop(config.node.shutdown_timeout);
     started->reset();
     logger.Info("server.stopped");

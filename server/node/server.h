@@ -37,6 +37,8 @@ struct ServerPlatform {
   // Called on any thread when the node must be stopped and started again to complete a reset. Also
   // called while Start() is waiting; then Start() fails.
   std::function<void()> restart_for_reset{};
+  // Called by Server::Stop() if it needs more time to save messages. May be null.
+  std::function<void()> prolongs_stop{};
   std::shared_ptr<LoopHeartbeats> heartbeats = std::make_shared<LoopHeartbeats>();
   std::string planted_bug{};  // See planted_bug.h.
 };

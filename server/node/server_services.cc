@@ -89,7 +89,8 @@ absl::Status RunningServer::OpenLinks() {
        .changed =
            [this](const links::LinkStatus& status, links::LinkChange change) {
              broker_->PublishEvent(LinkEvent(status, change, FullNodeName(config_)));
-           }},
+           },
+       .prolongs_stop = platform_.prolongs_stop},
       {shovels_.get(), federation_.get()});
   return absl::OkStatus();
 }

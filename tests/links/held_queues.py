@@ -128,6 +128,14 @@ class RabbitMqTest(HeldQueueCase):
         self.new.stop()
         self.assertIn("link.abandoned", self.new.log())
 
+    def test_a_node_that_stops_waits_while_the_backlog_shrinks(self):
+        self.block()
+        self.new.ctl("set_vhost_limits", '{"max-message-rate": 4}')
+        self.new.ctl("clear_policy", "full")
+        self.assertTrue(self.new.group.stop(180))
+        self.new.restart()
+        self.assert_all_arrive(self.new)
+
     def test_another_node_takes_the_queue_over(self):
         nodes = self.enterContext(Cluster("abc"))
         self.block(nodes["a"])
