@@ -242,6 +242,13 @@ absl::StatusOr<bool> Proof::ReadClients(Totals* totals) const {
         !absl::StrContains(TextOf(consumer, "consumer_tag"), kMigrationName))
       total->second.is_consumed = true;
   }
+  WARREN_ASSIGN_OR_RETURN(const auto queues, migration_->old().List("/api/queues"));
+  for (const boost::json::value& queue : queues) {
+    const auto total = totals->find({TextOf(queue, "vhost"), TextOf(queue, "name")});
+    if (total != totals->end())
+      total->second.deliveries =
+          CountOf(FieldOf(queue, "message_stats"), "deliver_get").value_or(0);
+  }
   return has_clients;
 }
 
@@ -272,6 +279,8 @@ void Proof::AddLosses(const Total& before, const Total& after, bool has_clients,
   }
   const uint64_t had = before.source.value_or(0) + before.destination.value_or(0);
   if (has_clients || !before.is_known || remain > had) return;
+  // A consumer may have come and gone between the two looks.
+  if (remain < had && (!after.deliveries || after.deliveries != before.deliveries)) return;
   if (remain < had || row->note().empty()) row->set_dropped(had - remain);
 }
 

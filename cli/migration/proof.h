@@ -42,6 +42,7 @@ class Proof {
     uint64_t moved = 0;
     uint64_t expected = 0;     // At least so many have been in the queue during the migration.
     bool is_consumed = false;  // At the destination.
+    std::optional<uint64_t> deliveries{};  // A counter of the destination, if it has one.
     bool is_stream = false;
     bool can_grow = false;  // At the destination, it is an auto-delete queue without consumers.
   };
@@ -49,7 +50,7 @@ class Proof {
 
   Proof(const Migration* migration, Way way) : migration_(migration), way_(way) {}
   absl::Status ReadLengths(Totals* totals) const;
-  // Sets `is_consumed`, and returns whether the destination may have clients.
+  // Sets `is_consumed` and `deliveries`, and returns whether the destination may have clients.
   absl::StatusOr<bool> ReadClients(Totals* totals) const;
   absl::Status AddQueues(admin::v1::MigrationReport* report) const;
   void AddNotes(const Totals::value_type& after, bool is_exact, bool has_clients,
