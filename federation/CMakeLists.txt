@@ -5,6 +5,7 @@ warren_library(
     broker_platform.cc
     destination_room.cc
     exchange_link.cc
+    handover.cc
     link_channels.cc
     link_json.cc
     move_ledger.cc

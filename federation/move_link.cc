@@ -33,11 +33,14 @@ constexpr uint16_t kDrainPrefetch = 16'000;
 // A link starts on another node at most so long after it was told to stop, if all nodes answer.
 constexpr int kHandoverSecondsMax = 10;
 
+bool CanDrop(const queue::QueueConfig& config) {
+  return config.max_length || config.max_length_bytes || config.message_ttl;
+}
+
 // Such a queue could drop messages between two polls. With a single active consumer, the hold
 // would be the active one.
 bool NeedsConsumer(const queue::QueueConfig& config) {
-  return (config.max_length || config.max_length_bytes || config.message_ttl) &&
-         !config.single_active_consumer;
+  return CanDrop(config) && !config.single_active_consumer;
 }
 
 }  // namespace
@@ -54,6 +57,9 @@ void MoveLink::Begin(links::LinkRun* run) {
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
+  handover_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
+  if (CanDrop(data_->queue->config) || (is_inbound() && data_->queue->auto_delete))
+    handover_->AwaitTurn();
   room_commands_.emplace(run, links::End::kDestination);
   remote_queue_.emplace(run, &*remote_, data_);
   remote_queue_->Find([this](bool exists) {
@@ -96,7 +102,7 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   options.source.consumer.consumer_tag = upstream().consumer_tag;
   // A consumer with a higher priority would take the active place from the link.
   if (!queue.config.single_active_consumer || holds_by_consuming_)
-    options.source.consumer.arguments = {{"x-priority", int64_t{-1}}};
+    options.source.consumer.arguments = {{"x-priority", handover_->Priority()}};
   options.source.uses_get = queue.auto_delete;
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
@@ -119,6 +125,7 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   links::Forwarder::Options options;
   options.is_move = true;
   options.pace = [this](size_t unconfirmed) {
+    if (!handover_->HasTurn()) return links::Forwarder::Pace::kWait;
     return room_.PaceFor(destination_config_, unconfirmed);
   };
   if (!is_inbound()) {
@@ -128,6 +135,7 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   }
   events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
     room_commands_->Reset();
+    if (!is_inbound()) handover_->OnConnectionLost();
     !is_inbound() && absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
   };
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
@@ -151,6 +159,8 @@ void MoveLink::OnWake() {
   const base::MonotonicTime now = run_->Now();
   if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
   tally_->Refresh(now);
+  handover_->Tick();
+  transfer_->SetSharing(!handover_->HasTurn());
   FollowLimits();
   if (stopping_since_) {
     MeasureRoom();
@@ -176,10 +186,11 @@ void MoveLink::OnWake() {
   transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
                                            : upstream().prefetch);
   transfer_->SetQueueKept(hold_ && hold_->is_last() && NeedsConsumer(data_->queue->config));
-  transfer_->SetWanted(is_pulling_);
+  transfer_->SetWanted(ShouldSubscribe());
   // `migrate start` relies on this: the queue of a running link is safe.
   const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
   if (is_ready && !std::exchange(is_reported_, true)) run_->SetRunning();
+  if (handover_->FollowsOldRun()) busy_until_ = now + kIdleLookInterval;
   run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
 }
 
@@ -236,6 +247,8 @@ void MoveLink::MeasureRoom() {
 
 std::string MoveLink::Problem() const {
   if (hold_ && !hold_->Problem().empty()) return hold_->Problem();
+  if (handover_ && handover_->FollowsOldRun())
+    return "waits for the last messages of the previous link";
   if (leaves_backlog_) {
     return absl::StrCat("the backlog of '", data_->object,
                         "' stays, because it exceeds the max-length of ",
@@ -279,6 +292,8 @@ void MoveLink::BeforeStop(base::Callback<void()> done) {
   if (!MustTakeRest() && !awaits_successor_) return done();
   may_stop_ = std::move(done);
   stopping_since_ = run_->Now();
+  handover_->Lock();
+  handover_->Tick();
   if (awaits_successor_) return AwaitSuccessor();
   transfer_->SetQueueKept(false);
   TakeRest();
@@ -291,9 +306,10 @@ bool MoveLink::OnSuccessor(const links::LinkData* successor) {
   const auto* const next = dynamic_cast<const QueueLinkData*>(successor);
   may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
                          !next->upstream.drains && !upstream().drains;
-  if (!awaits_successor_) return may_have_publishers_ && is_consumed_here_ == true;
+  const bool may_start = may_have_publishers_ && !handover_->IsLocking();
+  if (!awaits_successor_) return may_start && is_consumed_here_ == true;
   if (!may_have_publishers_ || next->upstream.is_paused) needs_successor_until_ = {};
-  return may_have_publishers_ && consumers_at_stop_;
+  return may_start && consumers_at_stop_;
 }
 
 // Notes whether the source would drop messages while no node runs the link.
@@ -308,18 +324,48 @@ void MoveLink::MeasureTraffic() {
                           bytes > config.max_length_bytes.value_or(UINT64_MAX));
   const bool expires = messages > 0 && config.message_ttl.value_or(UINT64_MAX) <
                                            kHandoverSecondsMax * queue::kSecond;
-  if ((overflows || expires) && !upstream().drains && !config.single_active_consumer)
+  if ((overflows || expires) && !upstream().drains)
     needs_successor_until_ = now.at + absl::Seconds(kHandoverSecondsMax);
   if (now.at - traffic_.at >= absl::Seconds(1)) traffic_ = now;
 }
 
-// Such a link goes on until the source has one more consumer. For a moment both links move
-// messages, which can change their order, so the links of other queues pause instead. So do those
-// with a single active consumer, whose order matters most.
+// An old run must get no message after this run's first. It would if this run cancelled, filled its
+// prefetch count with a backlog, or used basic.get.
+bool MoveLink::ShouldSubscribe() {
+  const links::SourceConsumer& source = transfer_->source();
+  if (handover_->HasTurn() || holds_by_consuming_) return is_pulling_;
+  if (source.is_consuming() || source.is_changing()) return true;
+  if (!is_pulling_ || !handover_->FollowsOldRun() || source.options().uses_get) return false;
+  if (data_->queue->config.single_active_consumer) return true;
+  if (!source_commands().is_busy() && !has_seen_empty_source_) {
+    source_commands().FindQueue(source_queue(), [this](const auto& queue) {
+      has_seen_empty_source_ = queue.ok() && queue->messages == 0;
+      if (has_seen_empty_source_) run_->WakeAt(run_->Now());
+    });
+  }
+  return std::exchange(has_seen_empty_source_, false);
+}
+
+bool MoveLink::HasMovedAllTaken() const {
+  const links::SourceConsumer& source = transfer_->source();
+  return !source.is_consuming() && !source.is_changing() && source.IsIdle();
+}
+
+// Such a link goes on until the source has one more consumer. It then forwards the messages that it
+// has taken, because the source would return them behind those that the successor has.
 void MoveLink::AwaitSuccessor() {
   if (may_stop_ == nullptr) return;
-  if (run_->Now() >= needs_successor_until_) return std::exchange(may_stop_, nullptr)();
-  run_->WakeAt(run_->Now() + kBusyLookInterval);
+  const base::MonotonicTime now = run_->Now();
+  run_->WakeAt(now + kBusyLookInterval);
+  if (now >= needs_successor_until_) {
+    if (!cancelled_at_) cancelled_at_ = now;
+    transfer_->SetWanted(false);
+    const bool is_stuck =
+        now > std::max(*cancelled_at_, busy_until_) + absl::Seconds(kHandoverSecondsMax);
+    if (HasMovedAllTaken() || is_stuck || !may_have_publishers_)
+      std::exchange(may_stop_, nullptr)();
+    return;
+  }
   transfer_->SetWanted(LookForDemand() && !leaves_backlog_);
   if (source_commands().is_busy() || transfer_->source().is_changing()) return;
   const bool consumes = transfer_->source().is_consuming();
@@ -347,7 +393,9 @@ void MoveLink::TakeRest() {
     return std::exchange(may_stop_, nullptr)();
   }
   if (has_moved_all && !is_safe) taken_at_end_.reset();  // More may have arrived.
-  transfer_->SetWanted(!is_safe && taken_at_end_ && !has_all);
+  const bool has_others = release_at_.has_value();
+  if (has_others && HasMovedAllTaken()) handover_->Unlock();
+  transfer_->SetWanted(!is_safe && !has_others && taken_at_end_ && !has_all);
   run_->WakeAt(now + kBusyLookInterval);
   if (hold_->can_delete()) CountRest();
 }

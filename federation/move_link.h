@@ -9,6 +9,7 @@
 
 #include "base/callback.h"
 #include "federation/destination_room.h"
+#include "federation/handover.h"
 #include "federation/link_data.h"
 #include "federation/queue_hold.h"
 #include "federation/remote_queue.h"
@@ -64,7 +65,9 @@ class MoveLink final : public links::LinkLogic {
   bool WaitsForRoom() const;
   void FollowLimits();
   void MeasureTraffic();
+  bool ShouldSubscribe();
   void AwaitSuccessor();
+  bool HasMovedAllTaken() const;
   bool MustTakeRest() const { return hold_ && hold_->can_delete(); }
   links::CommandChannel& source_commands() { return is_inbound() ? *remote_ : *local_; }
   void PreventExpiry();
@@ -79,6 +82,8 @@ class MoveLink final : public links::LinkLogic {
   std::optional<links::CommandChannel> remote_;
   std::optional<RemoteQueue> remote_queue_;
   std::shared_ptr<MoveTally> tally_;
+  std::optional<Handover> handover_;
+  bool has_seen_empty_source_ = false;  // While an old run goes on.
   std::optional<QueueHold> hold_;
   bool holds_by_consuming_ = false;
   std::unique_ptr<links::Transfer> transfer_;
@@ -116,6 +121,7 @@ class MoveLink final : public links::LinkLogic {
   base::MonotonicTime needs_successor_until_;
   bool awaits_successor_ = false;
   std::optional<uint32_t> consumers_at_stop_;
+  std::optional<base::MonotonicTime> cancelled_at_;
 
   // See BeforeStop().
   base::Callback<void()> may_stop_;

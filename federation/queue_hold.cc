@@ -107,7 +107,7 @@ void QueueHold::UsePrefetchUp() {
 void QueueHold::Consume() {
   amqp::client::ConsumeSpec consumer(queue_);
   consumer.consumer_tag = consumer_tag_;
-  consumer.arguments = {{"x-priority", int64_t{-2}}};
+  consumer.arguments = {{"x-priority", int64_t{INT32_MIN}}};
   if (is_warren_) {
     consumer.arguments.Set(broker::kLinkArgument, absl::StrCat(run_->identity(), " hold"));
     consumer.arguments.Set(broker::kLinkIdleArgument, true);

@@ -115,7 +115,8 @@ void SourceConsumer::Update(Demand demand) {
   } else if (demand == Demand::kNone || polls || is_outdated_ ||
              (demand != Demand::kStay && (taken_ == options_.messages_max || is_stuck_))) {
     Cancel(std::exchange(tag_, ""));
-  } else if (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0) {
+  } else if ((began_sharing_ && !shares_) ||
+             (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0)) {
     Consume();
   } else {
     Acknowledge();
@@ -145,6 +146,11 @@ void SourceConsumer::Consume() {
   client::ConsumeSpec consumer = options_.consumer;
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
+  began_sharing_ = shares_;
+  if (shares_) {
+    consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";
+    consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
+  }
   run_->RequestPositions(&consumer);
   channel_->Consume(
       consumer, [this](const client::DeliveryView& message) { OnDelivery(message); },

@@ -60,6 +60,8 @@ class SourceConsumer {
   void Update(Demand demand);
   // For `uses_get`: consumes nevertheless, while another consumer keeps the queue.
   void SetQueueKept(bool is_kept) { is_queue_kept_ = is_kept; }
+  // While this is set, the consumer does not evict that of an earlier run from a Warren source.
+  void SetSharing(bool shares) { shares_ = shares && is_warren_; }
   void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
   void Tick();                          // Call once a second.
   // The message is acknowledged by one of the next calls of Update().
@@ -113,6 +115,8 @@ class SourceConsumer {
 
   std::string tag_;          // Of the consumer. Empty if there is none.
   bool is_probing_ = false;  // The consumer takes one message at a time.
+  bool shares_ = false;
+  bool began_sharing_ = false;  // Such a consumer is replaced, so that a later run can evict it.
   bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.

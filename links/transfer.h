@@ -72,6 +72,7 @@ class Transfer {
 
   // ---- For the LinkRun
 
+  void SetSharing(bool shares) { source_.SetSharing(shares); }
   void SetQueueKept(bool is_kept) { source_.SetQueueKept(is_kept); }
   void RetryDestination() { sink_->Open(); }
   // Sends nothing more. Calls `drained` when the messages that were sent are acknowledged.

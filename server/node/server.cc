@@ -7,7 +7,9 @@
 #include "absl/strings/str_replace.h"
 
 #include "base/status_macros.h"
+#include "broker/ports/connection_name.h"
 #include "broker/standalone_transport.h"
+#include "cluster/parameters/migration.h"
 #include "operations/health.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
@@ -278,8 +280,12 @@ void RunningServer::DisconnectClients(const std::string& why) {
   const broker::Outage outage = client_gate_.IsShutFor(ClientGate::Reason::kDrained)
                                     ? broker::Outage::kPlanned
                                     : broker::Outage::kUnplanned;
-  const uint64_t closed =
-      broker_->CloseConnections([](const broker::Client&) { return true; }, why, outage);
+  // The links of a migration end by themselves, and may first have to hand their queues over.
+  const auto must_leave = [outage](const broker::Client& client) {
+    return outage != broker::Outage::kPlanned || !broker::IsInProcess(client.peer()) ||
+           client.Describe().client.find(cluster::kMigrationParameter) == std::string::npos;
+  };
+  const uint64_t closed = broker_->CloseConnections(must_leave, why, outage);
   platform_.log.Warning("node.clients_refused", {{"why", why}, {"connections", closed}});
 }
 

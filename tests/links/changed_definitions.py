@@ -220,9 +220,9 @@ class WarrenTest(MoveTest):
         await_that(lambda: "waits for room" in self.migrate("status").stdout, "the link waits")
         self.assert_receives(moved, bodies)
 
-    def start_short_queue(self, **arguments):
+    def start_short_queue(self):
         """Returns a function that makes the queue busy, drains the node of its link, and returns whether the link goes on."""
-        self.api("POST", "definitions", {"queues": [queue("q", max_length=5, **arguments)]})
+        self.api("POST", "definitions", {"queues": [queue("q", max_length=5)]})
         self.migrate("start")
 
         def lingers():
@@ -241,9 +241,6 @@ class WarrenTest(MoveTest):
         self.fill(self.old, "q", [b"has no consumer here"])
         await_that(lambda: "for the next link" not in self.new.ctl("federation_status"), "the link has stopped")
         self.assertEqual(self.drain(self.old, "q"), [b"has no consumer here"])
-
-    def test_two_links_never_serve_a_single_active_consumer(self):
-        self.assertFalse(self.start_short_queue(single_active_consumer=True)())
 
     def test_finish_compares_the_limit_of_an_empty_queue(self):
         self.api("POST", "definitions", {"queues": [queue("q"), queue("retry")], "policies": [policy("q", {"max-length": 2})]})

@@ -1,0 +1,53 @@
+// Handover: keeps the order of messages while two runs of a link overlap.
+#pragma once
+
+#include <cstdint>
+
+#include "base/monotonic_time.h"
+#include "links/command_channel.h"
+#include "links/link_logic.h"
+
+namespace warren::federation {
+
+// A queue that would drop messages or delete itself needs a consumer all the time, so its old link
+// goes on until the next one has subscribed. The two share only the brokers. Their lock is an
+// exclusive queue in the other cluster, which also ends if its owner fails.
+//
+//   old run   Lock() ... sees the new consumer, cancels its own, gets its last confirm, Unlock()
+//   new run          subscribes with a higher priority, and keeps its messages ... HasTurn()
+//
+// If the other cluster refuses the queue, for example because of a limit, the runs do not wait.
+//
+// Threads: the links' thread. Must live until the connections are closed.
+class Handover {
+ public:
+  Handover(links::LinkRun* run, links::End remote) : run_(run), commands_(run, remote) {}
+
+  // Returns a consumer priority below those of applications, and above those of earlier runs.
+  // If clocks differ or the number wraps, the order stays too: only equal priorities take turns.
+  int64_t Priority() const;
+
+  void AwaitTurn() { turn_ = Turn::kUnknown; }  // Call at the start if an old run may go on.
+  bool HasTurn() const { return turn_ == Turn::kOwn; }
+  bool FollowsOldRun() const { return turn_ == Turn::kOldRun; }
+
+  void Lock() { wants_lock_ = true; }
+  void Unlock() { wants_lock_ = false; }
+  bool IsLocking() const { return wants_lock_ && !is_locked_; }
+
+  void Tick();  // Call in each LinkLogic::OnWake().
+  void OnConnectionLost();
+
+ private:
+  enum class Turn : uint8_t { kUnknown, kOldRun, kOwn };
+
+  links::LinkRun* const run_;
+  links::CommandChannel commands_;
+  Turn turn_ = Turn::kOwn;
+  bool wants_lock_ = false;
+  bool is_locked_ = false;
+  base::MonotonicTime next_attempt_;
+  absl::Duration pause_ = absl::Milliseconds(20);  // Grows, because RabbitMQ logs each refusal.
+};
+
+}  // namespace warren::federation

@@ -1,0 +1,91 @@
+"""Busy queues that would drop messages or delete themselves, while the links of their migration change nodes."""
+
+import concurrent.futures
+import threading
+import time
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
+from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
+from tests.links.migration import queue
+from tests.links.moves import MoveTest
+
+QUEUES = [
+    queue("short", max_length=150), queue("replicated", "quorum", max_length=150), queue("brief", message_ttl=9000),
+    queue("single", max_length=150, single_active_consumer=True),
+    queue("single-replicated", "quorum", max_length=150, single_active_consumer=True),
+    queue("held", auto_delete=True)]
+NAMES = [each["name"] for each in QUEUES]
+
+
+class RabbitMqTest(MoveTest):
+    only_if_named = WITH_RABBITMQ
+
+    def setUp(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
+        self.await_api()
+        self.nodes = self.enterContext(Cluster("abc"))
+        self.new = self.nodes["a"]
+        self.api("POST", "definitions", {"queues": QUEUES})
+
+    def publish(self, client, stops):
+        """Sends at most 200 messages a second to each queue. Returns their number."""
+        count = 0
+        while not stops.wait(0.02):
+            for name in NAMES:
+                for number in range(count, count + 4):
+                    client.publish("", name, b"%d" % number)
+            count += 4
+        for name in NAMES:
+            client.publish("", name, b"")
+        return count
+
+    def collect(self, client):
+        numbers = []
+        while (frame := self.receive(client)).body:
+            client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+            numbers.append(int(frame.body))
+        return numbers
+
+    def await_running(self):
+        time.sleep(3)  # A link must have measured its traffic.
+        await_that(lambda: {row["status"] for row in self.new.rows("federation_status", "status")} == {"running"}, "links run")
+
+    def check_handovers(self, step, source, destination):
+        first = self.consume(source, "held")
+        self.migrate(step)
+        self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
+        await_that(lambda: all(len(row["members"]) == 3 for row in self.new.rows("list_queues", "members")), "mirrors")
+        self.nodes.await_votes()
+        consumers = {name: self.consume(destination, name) for name in NAMES}
+        first.close()
+        self.await_running()
+        stops = threading.Event()
+        with concurrent.futures.ThreadPoolExecutor(len(NAMES) + 1) as pool:
+            received = {name: pool.submit(self.collect, client) for name, client in consumers.items()}
+            sent = pool.submit(self.publish, self.connect(source), stops)
+            try:
+                for node, command in [(node, command) for node in "bc" for command in ("drain", "revive")]:
+                    self.await_running()
+                    self.nodes[node].ctl(command)
+                self.await_running()
+                for link in self.new.rows("federation_status", "id"):
+                    self.new.ctl("restart_federation_link", link["id"])
+                self.await_running()
+            finally:
+                stops.set()
+        jumps = {name: [(a, b) for a, b in zip([-1, *each.result()], [*each.result(), sent.result()]) if b != a + 1]
+                 for name, each in received.items()}
+        self.assertFalse({name: pairs[:6] for name, pairs in jumps.items() if pairs})
+
+    def test_all_messages_arrive_in_order(self):
+        self.check_handovers("start", self.old, self.new)
+
+    def test_all_messages_return_in_order(self):
+        self.migrate("start")
+        self.check_handovers("back", self.new, self.old)
+
+
+if __name__ == "__main__":
+    runner.main()
