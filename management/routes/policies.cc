@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 
 #include "broker/ports/reply_status.h"
+#include "cluster/catalog/limits.h"
 #include "cluster/catalog/mirroring.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/definitions/table_json.h"
@@ -186,6 +187,15 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
   return response;
 }
 
+// A tenant that excludes and includes its queues in turn would keep the standby incomplete.
+bool NeedsAdministrator(const Context& context, const cluster::Policy& policy) {
+  const amqp::Value* const is_copied = policy.definition.Find("standby");
+  const auto topology = context.broker.topology();
+  const broker::VhostView* const vhost = topology->FindVhost(policy.vhost);
+  return is_copied != nullptr && is_copied->AsBool() == false && vhost != nullptr &&
+         vhost->record().limits != cluster::WithoutQuotas(vhost->record().limits);
+}
+
 template <PolicyKind kind>
 HttpResponse PutPolicy(const Context& context, const Request& request) {
   Body body(request.http.body);
@@ -193,6 +203,11 @@ HttpResponse PutPolicy(const Context& context, const Request& request) {
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   if (const cluster::Refusal refusal = cluster::CheckMirroring(put.policy.definition))
     return Refused(broker::ToStatus(*refusal));
+  if (!request.IsAdministrator() && NeedsAdministrator(context, put.policy)) {
+    return BadRequest(
+        "in a virtual host with quotas, only an administrator can set standby: false; ask for an "
+        "operator policy");
+  }
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
   return ChangePolicies(context, request, std::move(put), is_new ? 201 : 204);
 }
