@@ -81,9 +81,8 @@ bool IsBeingTakenOver(const cluster::Site& site, const cluster::Queue& source) {
 
 // A switchover would have to wait for the copy of each new waiting queue.
 bool ShouldTakeLettersBack(const Topology& topology, const cluster::Queue& source) {
-  const QueuePointer* const present = topology.FindVhost(source.vhost)->FindQueue(source.name);
   return topology.site().role == cluster::SiteRole::kHandingOver && source.is_on_disk() &&
-         !source.owner && present != nullptr && (*present)->group == source.group;
+         !source.owner && !IsDeleted(source, topology);
 }
 
 // Returns whether the message has died twice in a row without the help of a consumer.
@@ -462,8 +461,8 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
         .group = letter.group, .key = dead.key, .copies = 1, .is_counted = false};
     letter_of_[last_ticket_] = last_letter_;
   }
-  cluster::DeclareQueue declaration = WaitingQueueOf(*source);
   const std::shared_ptr<const Topology> topology = platform_.topology();
+  cluster::DeclareQueue declaration = WaitingQueueOf(*source, *topology);
   const QueuePointer* const waiting =
       topology->FindVhost(source->vhost)->FindQueue(declaration.name);
   if (waiting != nullptr && !parked_.contains(letter.group))
@@ -493,7 +492,7 @@ void DeadLetterPublisher::OnWaitingQueue(const QueuePointer& source,
   const auto* const declared = std::get_if<QueueDeclared>(&result);
   const QueuePointer* waiting = declared == nullptr ? nullptr : &declared->queue;
   if (waiting == nullptr && vhost != nullptr)
-    waiting = vhost->FindQueue(WaitingQueueOf(*source).name);
+    waiting = vhost->FindQueue(WaitingQueueOf(*source, *topology).name);
   auto parked = parked_.extract(source->group);
   for (Copy& copy : parked.mapped()) {
     held_bytes_ -= copy.content.size();

@@ -15,9 +15,26 @@ constexpr char kProtectedArgument[] = "x-dead-letters-protected";
 constexpr char kLocalArgument[] = "x-dead-letters-local";  // The catalog reads it.
 constexpr int kWaitingQueueExpiresMs = 120'000;  // Once it is empty and its source is gone.
 
+// Of one source. The last one is reserved for a source that can no longer keep its letters.
+constexpr int kWaitingQueuesMax = 4;
+
 // A restore or a promotion changes the groups, so the group alone is not unique.
-std::string NameOfWaitingQueue(const cluster::Queue& source) {
-  return absl::StrCat(kWaitingPrefix, absl::Hex(StableHash(source.name, source.group.value())));
+std::string NameOfWaitingQueue(const cluster::Queue& source, int number = 1) {
+  return absl::StrCat(kWaitingPrefix, absl::Hex(StableHash(source.name, source.group.value())),
+                      number == 1 ? "" : absl::StrCat("-", number));
+}
+
+std::string ChooseWaitingQueue(const cluster::Queue& source, const Topology& topology) {
+  const bool may_end =
+      IsDeleted(source, topology) || (!source.is_on_disk() && !topology.site().ServesClients());
+  std::optional<std::string> unused;
+  for (int number = 1; number <= kWaitingQueuesMax; ++number) {
+    std::string name = NameOfWaitingQueue(source, number);
+    const QueuePointer* const waiting = topology.FindVhost(source.vhost)->FindQueue(name);
+    if (waiting != nullptr && TakesLettersOf(**waiting, source)) return name;
+    if (waiting == nullptr && !unused && (number < kWaitingQueuesMax || may_end)) unused = name;
+  }
+  return unused.value_or(NameOfWaitingQueue(source));
 }
 
 bool IsAtLeastOnce(const cluster::Queue& queue) {
@@ -30,11 +47,16 @@ bool IsLocal(const cluster::Queue& queue) {
 
 }  // namespace
 
-cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source) {
+bool IsDeleted(const cluster::Queue& source, const Topology& topology) {
+  const QueuePointer* const present = topology.FindVhost(source.vhost)->FindQueue(source.name);
+  return present == nullptr || (*present)->group != source.group;
+}
+
+cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source, const Topology& topology) {
   const bool is_confirmed = IsAtLeastOnce(source);
   cluster::DeclareQueue command;
   command.vhost = source.vhost;
-  command.name = NameOfWaitingQueue(source);
+  command.name = ChooseWaitingQueue(source, topology);
   command.if_exists = cluster::IfExists::kKeep;
   command.arguments = {{"x-queue-type", "quorum"},
                        {"x-internal-purpose", "dead-letters"},
@@ -58,7 +80,7 @@ bool TakesLettersOf(const cluster::Queue& waiting, const cluster::Queue& source)
   const LetterSource known = SourceOfLettersIn(waiting);
   const bool is_weaker = (IsAtLeastOnce(source) && !IsAtLeastOnce(waiting)) ||
                          (SourceOfLettersIn(source).is_protected && !known.is_protected);
-  return !waiting.copy_of && waiting.name == NameOfWaitingQueue(source) &&
+  return !waiting.copy_of && waiting.name.starts_with(NameOfWaitingQueue(source)) &&
          waiting.dead_letter.exchange == source.dead_letter.exchange &&
          known.routing_key == source.dead_letter.routing_key && !is_weaker &&
          IsLocal(waiting) == IsLocal(source);

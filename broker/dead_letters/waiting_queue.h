@@ -2,20 +2,23 @@
 //
 // Their source may be deleted at any time, or be in memory. So they wait in a quorum queue that has
 // the source's name and route in its arguments. A letter is stored once and unchanged, so waiting
-// adds no bytes to its vhost. A source has at most one waiting queue.
+// adds no bytes to its vhost. After a policy has changed its route, a source gets a further one.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "broker/topology/topology.h"
 #include "cluster/catalog/command.h"
 #include "cluster/catalog/records.h"
 
 namespace warren::broker {
 
-// No limit refuses this declaration, and clients cannot declare the name.
-cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source);
+// No limit refuses this declaration, and clients cannot declare the name. If the source has too
+// many waiting queues, it names one that does not take its letters. Requires: the vhost exists.
+cluster::DeclareQueue WaitingQueueOf(const cluster::Queue& source, const Topology& topology);
+bool IsDeleted(const cluster::Queue& source, const Topology& topology);  // Requires the same.
 
 // Returns false if `waiting` belongs to another queue, or if a policy has changed the route since.
 bool TakesLettersOf(const cluster::Queue& waiting, const cluster::Queue& source);

@@ -411,6 +411,35 @@ class DeadLetterQuotasTest(QuotaCase):
         await_that(lambda: reader.ask("queue.declare", {"queue": "q", "passive": True})
                    .fields["message-count"] == 2 * rounds, "all dead letters arrive")
 
+    def test_waiting_letters_outlive_changes_of_their_route_and_their_queue(self):
+        self.node = self.enterContext(Node(management=True))
+        client, keys = self.client(), ["k1", "k2", "k3", "k4", "k5"]
+        self.declare("source", queue_type="quorum")
+        for name in ("q", "second"):
+            self.declare(name)
+            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+        self.client().publish_confirmed("source", [BODY] * len(keys))
+        self.limit("max-stored-bytes", 1)
+        for count, key in enumerate(keys, 1):
+            self.node.api("PUT", f"/policies/{self.vhost}/p", {"pattern": "^source$", "definition": {
+                "dead-letter-exchange": "amq.fanout", "dead-letter-routing-key": key}})
+            frame = client.ask("basic.get", {"queue": "source"})
+            client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+            await_that(lambda: sum(each.get("messages_dlx", 0) for each in self.node.api("GET", f"/queues/{self.vhost}")[1])
+                       == count, "the letter waits")
+        client.ask("queue.delete", {"queue": "source"})
+        await_that(lambda: self.waiting_letters() == len(keys), "all letters are in waiting queues")
+
+    def test_a_tenant_cannot_exclude_queues_from_the_standby(self):
+        self.node = self.enterContext(Node(management=True))
+        self.node.api("PUT", "/users/tenant", {"password": "secret", "tags": "policymaker"})
+        self.node.api("PUT", "/permissions/%2F/tenant", {"configure": ".*", "write": ".*", "read": ".*"})
+        request = "PUT", "/policies/%2F/p", {"pattern": ".", "definition": {"standby": False}}
+        self.assertEqual(self.node.api(*request, login=("tenant", "secret"))[0], 201)
+        self.limit("max-stored-bytes", QUOTA)
+        self.assertEqual(self.node.api(*request, login=("tenant", "secret"))[0], 400)
+        self.assertEqual(self.node.api(*request)[0], 204)
+
     def test_waiting_letters_keep_the_guarantees_of_their_queue(self):
         sites = self.enterContext(Sites(management=True))
         self.node = sites.active.node
@@ -441,7 +470,7 @@ class DeadLetterQuotasTest(QuotaCase):
         await_that(lambda: self.waiting_letters() == 3, "the dead letters are stored")
         set_policy("changed", at_least_once)
         reject("changed")
-        self.node.await_log("dead_letter.at_risk")  # The waiting queue has at-most-once.
+        await_that(lambda: self.waiting_letters() == 4, "a second waiting queue has at-least-once")
         sites.await_copy()
         sites.active.kill()
         self.assertEqual(len(sites.failover()["emptied_queues"]), 4)  # With "local" and its waiting queue.
