@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/monotonic_time.h"
 #include "links/command_channel.h"
@@ -16,7 +17,8 @@ namespace warren::federation {
 //   old run   Lock() ... sees the new consumer, cancels its own, gets its last confirm, Unlock()
 //   new run          subscribes with a higher priority, and keeps its messages ... HasTurn()
 //
-// If the other cluster refuses the queue, for example because of a limit, the runs do not wait.
+// Where the number of consumers does not show the new run, a second exclusive queue does.
+// If the other cluster refuses the lock, for example because of a limit, the runs do not wait.
 //
 // Threads: the links' thread. Must live until the connections are closed.
 class Handover {
@@ -30,9 +32,12 @@ class Handover {
   void AwaitTurn() { turn_ = Turn::kUnknown; }  // Call at the start if an old run may go on.
   bool HasTurn() const { return turn_ == Turn::kOwn; }
   bool FollowsOldRun() const { return turn_ == Turn::kOldRun; }
+  void Announce() { wants_sign_ = true; }  // Shows the old run that this one is ready.
 
+  bool LookForAnnouncement();  // Returns the latest answer, and requests the next one.
   void Lock() { wants_lock_ = true; }
   void Unlock() { wants_lock_ = false; }
+  bool is_locked() const { return is_locked_; }
   bool IsLocking() const { return wants_lock_ && !is_locked_; }
 
   void Tick();  // Call in each LinkLogic::OnWake().
@@ -41,11 +46,19 @@ class Handover {
  private:
   enum class Turn : uint8_t { kUnknown, kOldRun, kOwn };
 
+  amqp::client::QueueSpec QueueFor(const char* purpose) const;
+  void TryLock();
+
   links::LinkRun* const run_;
   links::CommandChannel commands_;
   Turn turn_ = Turn::kOwn;
   bool wants_lock_ = false;
   bool is_locked_ = false;
+  bool wants_sign_ = false;
+  bool has_sign_ = false;
+  bool has_seen_sign_ = false;
+  std::optional<base::MonotonicTime> follows_since_;
+  base::MonotonicTime next_look_;
   base::MonotonicTime next_attempt_;
   absl::Duration pause_ = absl::Milliseconds(20);  // Grows, because RabbitMQ logs each refusal.
 };

@@ -30,8 +30,11 @@ constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
 // messages would be taken from the other consumers of the source.
 constexpr uint16_t kDrainPrefetch = 16'000;
-// A link starts on another node at most so long after it was told to stop, if all nodes answer.
-constexpr int kHandoverSecondsMax = 10;
+// A queue needs no overlap of its links if it can do without them for so long.
+constexpr int kHandoverSecondsMax = 60;
+// An old run ends after so long without work, and at the latest after the second time.
+constexpr absl::Duration kIdleOldRunMax = absl::Seconds(10);
+constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
 
 bool CanDrop(const queue::QueueConfig& config) {
   return config.max_length || config.max_length_bytes || config.message_ttl;
@@ -103,6 +106,10 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   // A consumer with a higher priority would take the active place from the link.
   if (!queue.config.single_active_consumer || holds_by_consuming_)
     options.source.consumer.arguments = {{"x-priority", handover_->Priority()}};
+  // RabbitMQ 4 then passes the active place on in order. After a cancel, a quorum queue would
+  // deliver the messages that were on their way behind newer ones.
+  if (queue.config.single_active_consumer)
+    options.source.sharing_priority = handover_->Priority() - int64_t{INT32_MIN};
   options.source.uses_get = queue.auto_delete;
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
@@ -111,6 +118,7 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   options.on_accepted = [this] {
     tally_->Add();
     room_.OnAccepted();
+    is_destination_lost_ = false;
     if (WaitsForRoom()) MeasureRoom();
     if (!std::exchange(has_moved_, true)) run_->WakeAt(run_->Now() + kBusyLookInterval);
   };
@@ -135,6 +143,7 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   }
   events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
     room_commands_->Reset();
+    is_destination_lost_ = true;
     if (!is_inbound()) handover_->OnConnectionLost();
     !is_inbound() && absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
   };
@@ -157,7 +166,10 @@ void MoveLink::OnData(std::shared_ptr<const links::LinkData> data) {
 void MoveLink::OnWake() {
   if (transfer_ == nullptr) return DeclareRemoteQueue();
   const base::MonotonicTime now = run_->Now();
-  if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
+  if (std::exchange(has_moved_, false)) {
+    busy_until_ = now + kIdleLookInterval;
+    successor_pause_ = kBusyLookInterval;
+  }
   tally_->Refresh(now);
   handover_->Tick();
   transfer_->SetSharing(!handover_->HasTurn());
@@ -167,6 +179,8 @@ void MoveLink::OnWake() {
     return awaits_successor_ ? AwaitSuccessor() : TakeRest();
   }
   MeasureTraffic();
+  if (handover_->FollowsOldRun()) busy_until_ = old_hold_until_ = now + kIdleLookInterval;
+  if (hold_ && now < old_hold_until_ && handover_->HasTurn()) hold_->LookSoon();
   if (hold_) hold_->Tick();
   if (!remote_->is_busy()) remote_queue_->Bind(data_, [] {});
   const bool is_recorded = tally_->is_recorded();
@@ -190,7 +204,6 @@ void MoveLink::OnWake() {
   // `migrate start` relies on this: the queue of a running link is safe.
   const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
   if (is_ready && !std::exchange(is_reported_, true)) run_->SetRunning();
-  if (handover_->FollowsOldRun()) busy_until_ = now + kIdleLookInterval;
   run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
 }
 
@@ -294,7 +307,11 @@ void MoveLink::BeforeStop(base::Callback<void()> done) {
   stopping_since_ = run_->Now();
   handover_->Lock();
   handover_->Tick();
-  if (awaits_successor_) return AwaitSuccessor();
+  if (awaits_successor_) {
+    needs_successor_until_ = *stopping_since_ + kSuccessorWaitMax;
+    busy_until_ = *stopping_since_;
+    return AwaitSuccessor();
+  }
   transfer_->SetQueueKept(false);
   TakeRest();
 }
@@ -322,8 +339,11 @@ void MoveLink::MeasureTraffic() {
   const bool overflows = config.overflow == queue::Overflow::kDropHead &&
                          (messages > config.max_length.value_or(UINT64_MAX) ||
                           bytes > config.max_length_bytes.value_or(UINT64_MAX));
-  const bool expires = messages > 0 && config.message_ttl.value_or(UINT64_MAX) <
-                                           kHandoverSecondsMax * queue::kSecond;
+  // A link that only waits in line must not let its successor take the active place.
+  const bool is_active =
+      config.single_active_consumer ? room_.accepted() > 0 && is_pulling_ : is_pulling_;
+  const bool expires =
+      is_active && config.message_ttl.value_or(UINT64_MAX) < kHandoverSecondsMax * queue::kSecond;
   if ((overflows || expires) && !upstream().drains)
     needs_successor_until_ = now.at + absl::Seconds(kHandoverSecondsMax);
   if (now.at - traffic_.at >= absl::Seconds(1)) traffic_ = now;
@@ -334,13 +354,14 @@ void MoveLink::MeasureTraffic() {
 bool MoveLink::ShouldSubscribe() {
   const links::SourceConsumer& source = transfer_->source();
   if (handover_->HasTurn() || holds_by_consuming_) return is_pulling_;
+  if (source.is_consuming() && data_->queue->config.single_active_consumer) handover_->Announce();
   if (source.is_consuming() || source.is_changing()) return true;
   if (!is_pulling_ || !handover_->FollowsOldRun() || source.options().uses_get) return false;
   if (data_->queue->config.single_active_consumer) return true;
   if (!source_commands().is_busy() && !has_seen_empty_source_) {
     source_commands().FindQueue(source_queue(), [this](const auto& queue) {
       has_seen_empty_source_ = queue.ok() && queue->messages == 0;
-      if (has_seen_empty_source_) run_->WakeAt(run_->Now());
+      has_seen_empty_source_ ? run_->WakeAt(run_->Now()) : handover_->Announce();
     });
   }
   return std::exchange(has_seen_empty_source_, false);
@@ -356,17 +377,28 @@ bool MoveLink::HasMovedAllTaken() const {
 void MoveLink::AwaitSuccessor() {
   if (may_stop_ == nullptr) return;
   const base::MonotonicTime now = run_->Now();
-  run_->WakeAt(now + kBusyLookInterval);
-  if (now >= needs_successor_until_) {
-    if (!cancelled_at_) cancelled_at_ = now;
-    transfer_->SetWanted(false);
-    const bool is_stuck =
-        now > std::max(*cancelled_at_, busy_until_) + absl::Seconds(kHandoverSecondsMax);
-    if (HasMovedAllTaken() || is_stuck || !may_have_publishers_)
-      std::exchange(may_stop_, nullptr)();
-    return;
-  }
-  transfer_->SetWanted(LookForDemand() && !leaves_backlog_);
+  // Consumers in this cluster prove that a node serves clients, and will run the link.
+  const bool has_demand = !cancelled_at_ && LookForDemand() && !leaves_backlog_;
+  if (has_demand && is_inbound()) busy_until_ = now;
+  const bool is_idle = now > busy_until_ + kIdleOldRunMax * (is_inbound() ? 1 : 3);
+  // Without the lock, a successor does not wait, and may not show itself.
+  const bool lacks_lock = !handover_->is_locked() && now > *stopping_since_ + kIdleOldRunMax;
+  if (!cancelled_at_ && (now >= needs_successor_until_ || is_idle || lacks_lock))
+    cancelled_at_ = now;
+  const bool is_stuck =
+      cancelled_at_ && now > std::max(*cancelled_at_, busy_until_) + kIdleOldRunMax;
+  transfer_->SetWanted(has_demand && !cancelled_at_);
+  if (is_destination_lost_ || is_stuck ||
+      (cancelled_at_ && (HasMovedAllTaken() || !may_have_publishers_)))
+    return std::exchange(may_stop_, nullptr)();
+  if (cancelled_at_) return run_->WakeAt(now + kBusyLookInterval);
+  run_->WakeAt(now + successor_pause_);
+  successor_pause_ = std::clamp(4 * successor_pause_, kBusyLookInterval, kIdleLookInterval);
+  LookForSuccessor();
+}
+
+// A quorum queue of RabbitMQ does not count the consumers that wait to become active.
+void MoveLink::LookForSuccessor() {
   if (source_commands().is_busy() || transfer_->source().is_changing()) return;
   const bool consumes = transfer_->source().is_consuming();
   source_commands().FindQueue(source_queue(), [this, consumes](const auto& queue) {
@@ -374,7 +406,15 @@ void MoveLink::AwaitSuccessor() {
     const uint32_t others =
         queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
     if (!consumers_at_stop_) consumers_at_stop_ = others;
-    if (!queue.ok() || others > consumers_at_stop_) needs_successor_until_ = {};
+    const bool may_be_hidden =
+        data_->queue->config.single_active_consumer || (queue.ok() && queue->messages > 0);
+    if (queue.ok() && others <= consumers_at_stop_ &&
+        !(may_be_hidden && handover_->LookForAnnouncement())) {
+      consumers_at_stop_ = others;  // A consumer of an application may have left.
+      return;
+    }
+    needs_successor_until_ = {};
+    run_->WakeAt(run_->Now());
   });
 }
 
@@ -409,7 +449,9 @@ bool MoveLink::ShouldRelease(bool has_others) {
     was_alone_ = true;
     release_at_.reset();
   } else if (!release_at_) {
-    release_at_ = now + (was_alone_ ? kWait : 2 * kWait);
+    // With a single active consumer, the next run takes nothing until it is alone.
+    const bool hurries = was_alone_ && data_->queue->config.single_active_consumer;
+    release_at_ = now + (hurries ? kWait / 10 : was_alone_ ? kWait : 2 * kWait);
   }
   return release_at_ && now >= *release_at_;
 }
@@ -438,10 +480,10 @@ void MoveLink::CountRest() {
 
 boost::json::object MoveLink::Describe() const {
   if (may_stop_ != nullptr && awaits_successor_) {
-    return {{"is_pulling", true},
-            {links::kWhyLingering,
-             absl::StrCat("waits some seconds for the next link, because the queue '",
-                          source_queue(), "' would drop messages meanwhile")}};
+    return {
+        {"is_pulling", true},
+        {links::kWhyLingering, absl::StrCat("waits for the next link, because the queue '",
+                                            source_queue(), "' would drop messages meanwhile")}};
   }
   if (may_stop_ == nullptr || !MustTakeRest()) return {{"is_pulling", is_pulling_}};
   const std::string why = absl::StrCat(

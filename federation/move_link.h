@@ -67,6 +67,7 @@ class MoveLink final : public links::LinkLogic {
   void MeasureTraffic();
   bool ShouldSubscribe();
   void AwaitSuccessor();
+  void LookForSuccessor();
   bool HasMovedAllTaken() const;
   bool MustTakeRest() const { return hold_ && hold_->can_delete(); }
   links::CommandChannel& source_commands() { return is_inbound() ? *remote_ : *local_; }
@@ -84,6 +85,7 @@ class MoveLink final : public links::LinkLogic {
   std::shared_ptr<MoveTally> tally_;
   std::optional<Handover> handover_;
   bool has_seen_empty_source_ = false;  // While an old run goes on.
+  base::MonotonicTime old_hold_until_;  // The source may count the hold of an old run.
   std::optional<QueueHold> hold_;
   bool holds_by_consuming_ = false;
   std::unique_ptr<links::Transfer> transfer_;
@@ -122,6 +124,8 @@ class MoveLink final : public links::LinkLogic {
   bool awaits_successor_ = false;
   std::optional<uint32_t> consumers_at_stop_;
   std::optional<base::MonotonicTime> cancelled_at_;
+  absl::Duration successor_pause_;  // Between two looks. It grows while no message moves.
+  bool is_destination_lost_ = false;
 
   // See BeforeStop().
   base::Callback<void()> may_stop_;

@@ -34,6 +34,7 @@ class QueueHold {
             std::function<bool()> link_consumes);
 
   void Tick();  // Call at least once a second.
+  void LookSoon() { next_look_ = {}; }
   // Returns false until the queue is held, is known to need no hold, or Problem() has a text.
   bool IsSettled() const { return is_settled_ || !Problem().empty(); }
   bool is_last() const { return is_last_; }

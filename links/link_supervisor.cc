@@ -328,11 +328,12 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     if (!links_.IsIdle()) select_timer_.Set(LinkLease::kRenewInterval, [this] { Select(); });
   }
 
+  // Each link counts as one more, because its handover is progress too.
   uint64_t CountLingeringMessages() {
     const auto count = [this] {
       uint64_t messages = 0;
       for (const LinkStatus& link : links_.ListLingering())
-        messages += link.backlog.value_or(0) + link.held_messages;
+        messages += 1 + link.backlog.value_or(0) + link.held_messages;
       return messages;
     };
     return OnContext<absl::StatusOr<uint64_t>>(count).value_or(UINT64_MAX);
@@ -354,7 +355,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
       if (done->WaitFor(kLingerTimeout)) return;
       const uint64_t before = std::exchange(left, CountLingeringMessages());
       if (left >= before) break;
-      platform_.log.Info("link.delays_stop", {{"messages", left}});
+      platform_.log.Info("link.delays_stop", {{"messages_and_links", left}});
       if (platform_.prolongs_stop) platform_.prolongs_stop();
     }
     asio::post(context_, [this] { links_.AbandonLingering(); });

@@ -37,6 +37,8 @@ class SourceConsumer {
     bool uses_get = false;
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
+    // For a consumer that begins at another broker than Warren during SetSharing().
+    std::optional<int64_t> sharing_priority{};
   };
   struct Events {
     base::Callback<void(const amqp::client::DeliveryView&)> delivered;
@@ -61,7 +63,7 @@ class SourceConsumer {
   // For `uses_get`: consumes nevertheless, while another consumer keeps the queue.
   void SetQueueKept(bool is_kept) { is_queue_kept_ = is_kept; }
   // While this is set, the consumer does not evict that of an earlier run from a Warren source.
-  void SetSharing(bool shares) { shares_ = shares && is_warren_; }
+  void SetSharing(bool shares) { shares_ = shares; }
   void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
   void Tick();                          // Call once a second.
   // The message is acknowledged by one of the next calls of Update().

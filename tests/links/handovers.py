@@ -15,7 +15,7 @@ QUEUES = [
     queue("short", max_length=150), queue("replicated", "quorum", max_length=150), queue("brief", message_ttl=9000),
     queue("single", max_length=150, single_active_consumer=True),
     queue("single-replicated", "quorum", max_length=150, single_active_consumer=True),
-    queue("held", auto_delete=True)]
+    queue("held", auto_delete=True), queue("held-single", auto_delete=True, max_length=150, single_active_consumer=True)]
 NAMES = [each["name"] for each in QUEUES]
 
 
@@ -53,13 +53,14 @@ class RabbitMqTest(MoveTest):
         await_that(lambda: {row["status"] for row in self.new.rows("federation_status", "status")} == {"running"}, "links run")
 
     def check_handovers(self, step, source, destination):
-        first = self.consume(source, "held")
+        first = [self.consume(source, name) for name in ("held", "held-single")]
         self.migrate(step)
         self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
         await_that(lambda: all(len(row["members"]) == 3 for row in self.new.rows("list_queues", "members")), "mirrors")
         self.nodes.await_votes()
         consumers = {name: self.consume(destination, name) for name in NAMES}
-        first.close()
+        for client in first:
+            client.close()
         self.await_running()
         stops = threading.Event()
         with concurrent.futures.ThreadPoolExecutor(len(NAMES) + 1) as pool:
