@@ -445,6 +445,8 @@ bool DeadLetterPublisher::FitsQuota(const Letter& letter, const cluster::Queue& 
 
 // The wait has no limit, so the letter must not be in memory only.
 void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& source) {
+  const std::shared_ptr<const Topology> topology = platform_.topology();
+  if (topology->FindVhost(source->vhost) == nullptr) return;  // It was deleted since Route().
   const queue::DeadLetter& dead = letter.dead.letter;
   const bool has_arrived = IsWaitingQueue(*source);
   if (has_arrived && dead.confirm) return Answer(letter.group, dead.key, false);
@@ -461,7 +463,6 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
         .group = letter.group, .key = dead.key, .copies = 1, .is_counted = false};
     letter_of_[last_ticket_] = last_letter_;
   }
-  const std::shared_ptr<const Topology> topology = platform_.topology();
   cluster::DeclareQueue declaration = WaitingQueueOf(*source, *topology);
   const QueuePointer* const waiting =
       topology->FindVhost(source->vhost)->FindQueue(declaration.name);
