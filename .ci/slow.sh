@@ -82,7 +82,11 @@ slow_planted() {
 
 slow_simulations() { prepare ./dev build && simulations 3; }
 
-slow_cases() { prepare_nodes && stage "faults between hosts, hostile clients" brief noting_skips ./dev chaos run cases; }
+slow_cases() {
+  prepare_nodes || return
+  stage "faults between hosts, hostile clients" brief noting_skips ./dev chaos run cases
+  stage "floods of dead letters" brief python3 -m tests.limits.letter_floods FloodTest
+}
 
 slow_smoke() {
   prepare_nodes && stage "smoke test; planted bugs of real nodes" brief noting_skips ./dev chaos run smoke planted

@@ -345,7 +345,8 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                                                   .properties = *properties,
                                                   .body = base::BytesChain(stored->body()),
                                                   .message = message});
-  route_steps_ += routed.steps;
+  constexpr uint64_t kStepsPerCopy = 100;  // A fanout finds its targets without any step.
+  route_steps_ += routed.steps + kStepsPerCopy * (std::max<uint64_t>(routed.queue_count(), 1) - 1);
   if (routed.IsTooExpensive()) {
     LogTooExpensive(platform_.logger, queue);
     return Routed::kNowhere;
