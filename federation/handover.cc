@@ -38,10 +38,10 @@ amqp::client::QueueSpec Handover::QueueFor(const char* purpose) const {
 }
 
 void Handover::Tick() {
-  if (FollowsOldRun() && run_->Now() > *follows_since_ + kOldRunMax) turn_ = Turn::kOwn;
+  if (announced_at_ && run_->Now() > *announced_at_ + kOldRunMax) turn_ = Turn::kOwn;
   if (commands_.is_busy()) return;
   const auto go_on = [this](const auto&) { Tick(); };
-  if (has_sign_ != (wants_sign_ && !HasTurn())) {
+  if (has_sign_ != (announced_at_ && !HasTurn())) {
     has_sign_ = !has_sign_;
     return has_sign_ ? commands_.DeclareQueue(QueueFor("next"), go_on)
                      : commands_.DeleteQueue(QueueFor("next").name, go_on);
@@ -69,14 +69,28 @@ void Handover::TryLock() {
   });
 }
 
-bool Handover::LookForAnnouncement() {
-  if (has_seen_sign_ || commands_.is_busy() || run_->Now() < next_look_) return has_seen_sign_;
-  next_look_ = run_->Now() + kLockPauseMax;
-  commands_.FindQueue(QueueFor("next").name, [this](const auto& found) {
-    has_seen_sign_ = IsLockedByAnother(found.status());
-    if (has_seen_sign_) run_->WakeAt(run_->Now());
+void Handover::Announce() {
+  if (!announced_at_) announced_at_ = run_->Now();
+  Tick();
+}
+
+// RabbitMQ logs each look as an error, so they are rare while nothing indicates a successor.
+void Handover::LookForSuccessor(uint32_t consumers, bool may_be_hidden) {
+  const base::MonotonicTime now = run_->Now();
+  if (!consumers_) looked_at_ = now;
+  consumers_ = std::min(consumers, consumers_.value_or(consumers));
+  grown_at_ = consumers > *consumers_ ? std::optional(grown_at_.value_or(now)) : std::nullopt;
+  // A run that has started before Lock() took effect announces nothing.
+  if (grown_at_ && now > *grown_at_ + 2 * kOldRunMax) has_successor_ = true;
+  absl::Duration pause = may_be_hidden ? kLockPauseMax : absl::Seconds(3);
+  if (grown_at_) pause = std::min(pause, (now - *grown_at_) / 2);
+  if (commands_.is_busy() || now < looked_at_ + pause) return;
+  looked_at_ = now;
+  commands_.FindQueue(QueueFor("next").name, [this, pause](const auto& found) {
+    has_successor_ = has_successor_ || IsLockedByAnother(found.status());
+    run_->WakeAt(run_->Now() +
+                 (has_successor_ ? absl::ZeroDuration() : 2 * pause + absl::Milliseconds(10)));
   });
-  return false;
 }
 
 void Handover::OnConnectionLost() {

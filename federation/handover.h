@@ -14,10 +14,10 @@ namespace warren::federation {
 // goes on until the next one has subscribed. The two share only the brokers. Their lock is an
 // exclusive queue in the other cluster, which also ends if its owner fails.
 //
-//   old run   Lock() ... sees the new consumer, cancels its own, gets its last confirm, Unlock()
-//   new run          subscribes with a higher priority, and keeps its messages ... HasTurn()
+//   old run   Lock() ... HasSuccessor(), cancels its consumer, gets its last confirm, Unlock()
+//   new run      subscribes with a higher priority, Announce(), keeps its messages ... HasTurn()
 //
-// Where the number of consumers does not show the new run, a second exclusive queue does.
+// The announcement is a second exclusive queue.
 // If the other cluster refuses the lock, for example because of a limit, the runs do not wait.
 //
 // Threads: the links' thread. Must live until the connections are closed.
@@ -32,9 +32,16 @@ class Handover {
   void AwaitTurn() { turn_ = Turn::kUnknown; }  // Call at the start if an old run may go on.
   bool HasTurn() const { return turn_ == Turn::kOwn; }
   bool FollowsOldRun() const { return turn_ == Turn::kOldRun; }
-  void Announce() { wants_sign_ = true; }  // Shows the old run that this one is ready.
+  absl::Duration TimeAsFollower() const {
+    return run_->Now() - follows_since_.value_or(run_->Now());
+  }
+  void Announce();  // Shows the old run that this one is ready.
 
-  bool LookForAnnouncement();  // Returns the latest answer, and requests the next one.
+  // Looks for an announcement, sooner if the source's other `consumers` have grown.
+  // `may_be_hidden`: a successor would not be among them.
+  void LookForSuccessor(uint32_t consumers, bool may_be_hidden);
+  bool has_looked() const { return consumers_.has_value(); }
+  bool HasSuccessor() const { return has_successor_; }
   void Lock() { wants_lock_ = true; }
   void Unlock() { wants_lock_ = false; }
   bool is_locked() const { return is_locked_; }
@@ -54,11 +61,13 @@ class Handover {
   Turn turn_ = Turn::kOwn;
   bool wants_lock_ = false;
   bool is_locked_ = false;
-  bool wants_sign_ = false;
+  std::optional<base::MonotonicTime> announced_at_;
   bool has_sign_ = false;
-  bool has_seen_sign_ = false;
+  bool has_successor_ = false;
+  std::optional<uint32_t> consumers_;  // The least number so far.
+  std::optional<base::MonotonicTime> grown_at_;
   std::optional<base::MonotonicTime> follows_since_;
-  base::MonotonicTime next_look_;
+  base::MonotonicTime looked_at_;
   base::MonotonicTime next_attempt_;
   absl::Duration pause_ = absl::Milliseconds(20);  // Grows, because RabbitMQ logs each refusal.
 };

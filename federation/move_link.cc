@@ -32,8 +32,8 @@ constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
 constexpr uint16_t kDrainPrefetch = 16'000;
 // A queue needs no overlap of its links if it can do without them for so long.
 constexpr int kHandoverSecondsMax = 60;
-// An old run ends after so long without work, and at the latest after the second time.
-constexpr absl::Duration kIdleOldRunMax = absl::Seconds(10);
+// How long an old run waits for its lock or its next confirm, and for a successor.
+constexpr absl::Duration kOldRunStallMax = absl::Seconds(10);
 constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
 
 bool CanDrop(const queue::QueueConfig& config) {
@@ -44,6 +44,11 @@ bool CanDrop(const queue::QueueConfig& config) {
 // would be the active one.
 bool NeedsConsumer(const queue::QueueConfig& config) {
   return CanDrop(config) && !config.single_active_consumer;
+}
+
+bool MayOverlap(const QueueLinkData& link) {
+  return CanDrop(link.queue->config) ||
+         (link.upstream.move == cluster::Move::kIn && link.queue->auto_delete);
 }
 
 }  // namespace
@@ -61,8 +66,7 @@ void MoveLink::Begin(links::LinkRun* run) {
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
   handover_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
-  if (CanDrop(data_->queue->config) || (is_inbound() && data_->queue->auto_delete))
-    handover_->AwaitTurn();
+  if (MayOverlap(*data_)) handover_->AwaitTurn();
   room_commands_.emplace(run, links::End::kDestination);
   remote_queue_.emplace(run, &*remote_, data_);
   remote_queue_->Find([this](bool exists) {
@@ -301,32 +305,29 @@ void MoveLink::PreventExpiry() {
 // consumer, such as the hold of the link's successor. Only the end of the queue here makes it give
 // up, because the messages would have ended with it.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
-  awaits_successor_ = !MustTakeRest() && run_->Now() < needs_successor_until_;
+  awaits_successor_ = MustTakeRest() ? !hold_->is_last() : run_->Now() < needs_successor_until_;
   if (!MustTakeRest() && !awaits_successor_) return done();
   may_stop_ = std::move(done);
   stopping_since_ = run_->Now();
   handover_->Lock();
   handover_->Tick();
-  if (awaits_successor_) {
-    needs_successor_until_ = *stopping_since_ + kSuccessorWaitMax;
-    busy_until_ = *stopping_since_;
-    return AwaitSuccessor();
-  }
-  transfer_->SetQueueKept(false);
-  TakeRest();
+  needs_successor_until_ = *stopping_since_ + kSuccessorWaitMax;
+  awaits_successor_ ? AwaitSuccessor() : EndWaitForSuccessor();
 }
 
 // Even an empty queue must stay while its consumer is here: its bindings end with it, and its
 // publishers would not notice. `finish` drains only when RabbitMQ has no clients. A reversed link
 // would take the hold for a consumer and move messages in a circle, so `back` refuses instead.
-bool MoveLink::OnSuccessor(const links::LinkData* successor) {
-  const auto* const next = dynamic_cast<const QueueLinkData*>(successor);
+bool MoveLink::OnSuccessor(links::Successor successor) {
+  const auto* const next = dynamic_cast<const QueueLinkData*>(successor.data);
   may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
                          !next->upstream.drains && !upstream().drains;
   const bool may_start = may_have_publishers_ && !handover_->IsLocking();
   if (!awaits_successor_) return may_start && is_consumed_here_ == true;
-  if (!may_have_publishers_ || next->upstream.is_paused) needs_successor_until_ = {};
-  return may_start && consumers_at_stop_;
+  if (!may_have_publishers_ || next->upstream.is_paused || !successor.has_node ||
+      !MayOverlap(*next))
+    needs_successor_until_ = {};
+  return may_start && handover_->has_looked();
 }
 
 // Notes whether the source would drop messages while no node runs the link.
@@ -353,9 +354,14 @@ void MoveLink::MeasureTraffic() {
 // prefetch count with a backlog, or used basic.get.
 bool MoveLink::ShouldSubscribe() {
   const links::SourceConsumer& source = transfer_->source();
-  if (handover_->HasTurn() || holds_by_consuming_) return is_pulling_;
-  if (source.is_consuming() && data_->queue->config.single_active_consumer) handover_->Announce();
+  if (handover_->HasTurn()) return is_pulling_;
+  // The first looks for demand have no answer yet.
+  const bool lacks_demand = !is_pulling_ && handover_->TimeAsFollower() > absl::Seconds(1);
+  if (handover_->FollowsOldRun() && is_reported_ &&
+      (source.is_consuming() || source.options().uses_get || lacks_demand))
+    handover_->Announce();
   if (source.is_consuming() || source.is_changing()) return true;
+  if (holds_by_consuming_) return is_pulling_;
   if (!is_pulling_ || !handover_->FollowsOldRun() || source.options().uses_get) return false;
   if (data_->queue->config.single_active_consumer) return true;
   if (!source_commands().is_busy() && !has_seen_empty_source_) {
@@ -372,25 +378,23 @@ bool MoveLink::HasMovedAllTaken() const {
   return !source.is_consuming() && !source.is_changing() && source.IsIdle();
 }
 
-// Such a link goes on until the source has one more consumer. It then forwards the messages that it
+// Such a link goes on until its successor is ready. It then forwards the messages that it
 // has taken, because the source would return them behind those that the successor has.
 void MoveLink::AwaitSuccessor() {
   if (may_stop_ == nullptr) return;
   const base::MonotonicTime now = run_->Now();
-  // Consumers in this cluster prove that a node serves clients, and will run the link.
-  const bool has_demand = !cancelled_at_ && LookForDemand() && !leaves_backlog_;
-  if (has_demand && is_inbound()) busy_until_ = now;
-  const bool is_idle = now > busy_until_ + kIdleOldRunMax * (is_inbound() ? 1 : 3);
-  // Without the lock, a successor does not wait, and may not show itself.
-  const bool lacks_lock = !handover_->is_locked() && now > *stopping_since_ + kIdleOldRunMax;
-  if (!cancelled_at_ && (now >= needs_successor_until_ || is_idle || lacks_lock))
+  if (hold_) hold_->Tick();
+  // Without the lock, a successor does not wait, and does not announce itself.
+  const bool lacks_lock = !handover_->is_locked() && now > *stopping_since_ + kOldRunStallMax;
+  const bool is_useless = is_destination_lost_ && !MustTakeRest();
+  if (!cancelled_at_ &&
+      (handover_->HasSuccessor() || now >= needs_successor_until_ || lacks_lock || is_useless))
     cancelled_at_ = now;
-  const bool is_stuck =
-      cancelled_at_ && now > std::max(*cancelled_at_, busy_until_) + kIdleOldRunMax;
-  transfer_->SetWanted(has_demand && !cancelled_at_);
-  if (is_destination_lost_ || is_stuck ||
-      (cancelled_at_ && (HasMovedAllTaken() || !may_have_publishers_)))
-    return std::exchange(may_stop_, nullptr)();
+  transfer_->SetWanted(!cancelled_at_ && LookForDemand() && !leaves_backlog_);
+  const bool is_done =
+      cancelled_at_ && (HasMovedAllTaken() || !may_have_publishers_ || is_destination_lost_ ||
+                        now > std::max(*cancelled_at_, busy_until_) + kOldRunStallMax);
+  if (is_done || (hold_ && hold_->is_last())) return EndWaitForSuccessor();
   if (cancelled_at_) return run_->WakeAt(now + kBusyLookInterval);
   run_->WakeAt(now + successor_pause_);
   successor_pause_ = std::clamp(4 * successor_pause_, kBusyLookInterval, kIdleLookInterval);
@@ -405,17 +409,19 @@ void MoveLink::LookForSuccessor() {
     if (transfer_->source().is_changing() || transfer_->source().is_consuming() != consumes) return;
     const uint32_t others =
         queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
-    if (!consumers_at_stop_) consumers_at_stop_ = others;
-    const bool may_be_hidden =
-        data_->queue->config.single_active_consumer || (queue.ok() && queue->messages > 0);
-    if (queue.ok() && others <= consumers_at_stop_ &&
-        !(may_be_hidden && handover_->LookForAnnouncement())) {
-      consumers_at_stop_ = others;  // A consumer of an application may have left.
-      return;
-    }
-    needs_successor_until_ = {};
-    run_->WakeAt(run_->Now());
+    if (!queue.ok()) needs_successor_until_ = {};
+    handover_->LookForSuccessor(
+        others, data_->queue->config.single_active_consumer || (queue.ok() && queue->messages > 0));
   });
+}
+
+void MoveLink::EndWaitForSuccessor() {
+  awaits_successor_ = false;
+  if (!MustTakeRest()) return std::exchange(may_stop_, nullptr)();
+  if (handover_->HasSuccessor())
+    release_at_ = run_->Now();  // The successor's hold keeps the queue.
+  transfer_->SetQueueKept(false);
+  TakeRest();
 }
 
 void MoveLink::TakeRest() {
@@ -483,7 +489,7 @@ boost::json::object MoveLink::Describe() const {
     return {
         {"is_pulling", true},
         {links::kWhyLingering, absl::StrCat("waits for the next link, because the queue '",
-                                            source_queue(), "' would drop messages meanwhile")}};
+                                            source_queue(), "' could lose messages meanwhile")}};
   }
   if (may_stop_ == nullptr || !MustTakeRest()) return {{"is_pulling", is_pulling_}};
   const std::string why = absl::StrCat(

@@ -42,7 +42,7 @@ class MoveLink final : public links::LinkLogic {
   void OnWake() override;
   void OnData(std::shared_ptr<const links::LinkData> data) override;
   void BeforeStop(base::Callback<void()> done) override;
-  bool OnSuccessor(const links::LinkData* successor) override;
+  bool OnSuccessor(links::Successor successor) override;
   std::string Problem() const override;
   boost::json::object Describe() const override;
 
@@ -68,6 +68,7 @@ class MoveLink final : public links::LinkLogic {
   bool ShouldSubscribe();
   void AwaitSuccessor();
   void LookForSuccessor();
+  void EndWaitForSuccessor();
   bool HasMovedAllTaken() const;
   bool MustTakeRest() const { return hold_ && hold_->can_delete(); }
   links::CommandChannel& source_commands() { return is_inbound() ? *remote_ : *local_; }
@@ -122,7 +123,6 @@ class MoveLink final : public links::LinkLogic {
   } traffic_;
   base::MonotonicTime needs_successor_until_;
   bool awaits_successor_ = false;
-  std::optional<uint32_t> consumers_at_stop_;
   std::optional<base::MonotonicTime> cancelled_at_;
   absl::Duration successor_pause_;  // Between two looks. It grows while no message moves.
   bool is_destination_lost_ = false;

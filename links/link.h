@@ -69,6 +69,12 @@ class LinkData {
   virtual ~LinkData() = default;
 };
 
+// The link that follows one that stops.
+struct Successor {
+  const LinkData* data = nullptr;  // Its definition. Null if no link can follow.
+  bool has_node = false;           // This node may run it, or last knew of another one that may.
+};
+
 struct LinkSpec {
   LinkId id;
   Endpoint source;

@@ -143,9 +143,9 @@ class LinkLogic {
   virtual void OnData(std::shared_ptr<const LinkData> /*data*/) {}
   // Called when the link is told to stop. It goes on until `done`, without a time limit.
   virtual void BeforeStop(base::Callback<void()> done) { done(); }
-  // Called regularly during BeforeStop(), with the link's current definition; null if no link can
-  // follow. Returns true if that link should start on this node already.
-  virtual bool OnSuccessor(const LinkData* /*successor*/) { return false; }
+  // Called regularly during BeforeStop(). Returns true if the successor should start on this node
+  // already.
+  virtual bool OnSuccessor(Successor /*successor*/) { return false; }
   // Returns why messages may be missing although both ends are connected. Empty if all is well.
   virtual std::string Problem() const { return {}; }
   // Returns additional fields for the status of the link, with RabbitMQ's names.

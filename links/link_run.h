@@ -64,7 +64,7 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   // the connections. No function of the owner is called after this.
   void Stop(base::Callback<void()> stopped);
   bool IsLingering() const { return is_lingering_ && !is_over_; }  // In LinkLogic::BeforeStop().
-  bool OnSuccessor(const LinkData* successor) { return logic_->OnSuccessor(successor); }
+  bool OnSuccessor(Successor successor) { return logic_->OnSuccessor(successor); }
   void Close();
   void Describe(LinkStatus* status) const;
 

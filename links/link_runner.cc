@@ -82,7 +82,7 @@ class LinkRunnerImpl final : public LinkRunner,
     stopped_ = std::move(stopped);
   }
 
-  bool OnSuccessor(const LinkData* successor) override {
+  bool OnSuccessor(Successor successor) override {
     const std::shared_ptr<ConnectedRun> run = LingeringRun();
     return run != nullptr && run->OnSuccessor(successor);
   }

@@ -35,7 +35,7 @@ class LinkRunner {
   virtual void Restart() = 0;
   // Calls `stopped` when all connections are closed: within ten seconds, unless the link lingers.
   virtual void Stop(base::Callback<void()> stopped) = 0;
-  virtual bool OnSuccessor(const LinkData* successor) = 0;  // See LinkLogic; after Stop().
+  virtual bool OnSuccessor(Successor successor) = 0;  // See LinkLogic; after Stop().
   virtual void Abandon() = 0;  // Ends a link that lingers, and logs what that costs.
   virtual LinkStatus status() const = 0;
   virtual bool HasEnded() const = 0;  // It has done its work, or has given up.

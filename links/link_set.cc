@@ -34,7 +34,9 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
 void LinkSet::Update(const Lease& lease) {
   if (is_stopped_) return;
   assignment_.SetHandover(lease.handover);
-  has_peers_ = std::ranges::any_of(lease.nodes, [this](const auto node) { return node != self_; });
+  if (!lease.nodes.empty())
+    has_peers_ =
+        std::ranges::any_of(lease.nodes, [this](const auto node) { return node != self_; });
   const bool has_moved =
       assignment_.Update(shared_, lease.may_run ? lease.nodes : std::vector<replication::NodeId>(),
                          platform_.clock->Now());
@@ -91,7 +93,10 @@ void LinkSet::StartMissing() {
   std::set<LinkId> waiting;  // For their previous runs.
   for (const auto& [id, runner] : stopping_) {
     const LinkSpec* const spec = Find(id);
-    if (!runner->OnSuccessor(spec == nullptr ? nullptr : spec->data.get())) waiting.insert(id);
+    const Successor successor{
+        .data = spec == nullptr ? nullptr : spec->data.get(),
+        .has_node = (may_run_ || has_peers_) && !disabled_components_.contains(id.component)};
+    if (!runner->OnSuccessor(successor)) waiting.insert(id);
   }
   for (const LinkSpec& spec : specs_) {
     if (!MayRun(spec) || runners_.contains(spec.id) || waiting.contains(spec.id)) continue;
@@ -148,7 +153,7 @@ void LinkSet::StopAll(base::Callback<void()> stopped) {
   for (const auto& [id, runner] : std::exchange(runners_, {})) Stop(runner);
   if (stopping_.empty()) return stopped();
   for (const auto& [id, runner] : stopping_)
-    runner->OnSuccessor(has_peers_ ? runner->spec().data.get() : nullptr);
+    runner->OnSuccessor(has_peers_ ? Successor{runner->spec().data.get(), true} : Successor());
   all_stopped_ = std::move(stopped);
 }
 

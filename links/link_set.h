@@ -81,7 +81,7 @@ class LinkSet {
   std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;
   std::list<Cleanup> cleanups_;
   std::multimap<LinkId, std::shared_ptr<LinkRunner>> stopping_;
-  bool has_peers_ = false;  // Other nodes may run links.
+  bool has_peers_ = false;  // Other nodes may run links, according to the last lease.
   uint64_t started_ = 0;
   base::Callback<void()> all_stopped_;
 };

@@ -220,27 +220,21 @@ class WarrenTest(MoveTest):
         await_that(lambda: "waits for room" in self.migrate("status").stdout, "the link waits")
         self.assert_receives(moved, bodies)
 
-    def start_short_queue(self):
-        """Returns a function that makes the queue busy, drains the node of its link, and returns whether the link goes on."""
-        self.api("POST", "definitions", {"queues": [queue("q", max_length=5)]})
+    def test_the_link_of_a_short_lived_queue_hands_over_only_if_another_can_follow(self):
+        self.api("POST", "definitions", {"queues": [queue("q", message_ttl=59_000)]})
         self.migrate("start")
+        moved = self.consume(self.new, "q")
 
-        def lingers():
-            self.new.ctl("revive")
-            moved = self.consume(self.new, "q")
-            for body in (b"1", b"2", b"3"):
-                self.fill(self.old, "q", [body])
-                self.assert_receives(moved, [body])
-            moved.close()
-            self.new.attempt("drain", "--timeout", "2")
-            return "for the next link" in self.new.ctl("federation_status")
-        return lingers
-
-    def test_the_link_of_a_busy_short_queue_waits_for_its_successor(self):
-        await_that(self.start_short_queue(), "the link goes on")  # Repeated, because that lasts only some seconds.
-        self.fill(self.old, "q", [b"has no consumer here"])
-        await_that(lambda: "for the next link" not in self.new.ctl("federation_status"), "the link has stopped")
-        self.assertEqual(self.drain(self.old, "q"), [b"has no consumer here"])
+        def has_handed_over():
+            self.fill(self.old, "q", [b"passes"])
+            self.assert_receives(moved, [b"passes"])
+            link, = self.new.rows("federation_status", "id", "status")
+            if link["status"] == "running" and "-lock" not in self.old.log():
+                self.new.ctl("restart_federation_link", link["id"])
+                return False
+            return link["status"] == "running"
+        await_that(has_handed_over, "a new link has waited for the lock, and runs", every=1)
+        self.new.ctl("drain")
 
     def test_finish_compares_the_limit_of_an_empty_queue(self):
         self.api("POST", "definitions", {"queues": [queue("q"), queue("retry")], "policies": [policy("q", {"max-length": 2})]})

@@ -83,6 +83,18 @@ class RabbitMqTest(MoveTest):
     def test_all_messages_arrive_in_order(self):
         self.check_handovers("start", self.old, self.new)
 
+    def test_a_link_keeps_its_hold_beside_an_application_until_the_next_one_has_it(self):
+        self.consume(self.old, "held")
+        self.migrate("start")
+        link, = (row for row in self.new.rows("federation_status", "queue", "node") if row["queue"] == "held")
+        looker, counts = self.connect(self.old), set()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            steps = pool.submit(lambda: (self.nodes[link["node"].removeprefix("warren@")].attempt("drain"), self.await_running()))
+            while not steps.done():
+                counts.add(looker.ask("queue.declare", {"queue": "held", "passive": True}).fields["consumer-count"])
+        steps.result()
+        self.assertEqual(counts, {2, 3})
+
     def test_all_messages_return_in_order(self):
         self.migrate("start")
         self.check_handovers("back", self.new, self.old)
