@@ -51,6 +51,20 @@ void absl::Mutex::Unlock() {
   (this->*next)();
 }
 
+// Any thread that has the mutex may evaluate the condition.
+void absl::Mutex::Await(const Condition& condition) {
+  static const auto next = Next(&Mutex::Await);
+  const auto annotated = [this, &condition] {
+    __tsan_acquire(this);
+    const bool holds = condition.Eval();
+    __tsan_release(this);
+    return holds;
+  };
+  __tsan_release(this);
+  (this->*next)(Condition(&annotated));
+  __tsan_acquire(this);
+}
+
 void absl::CondVar::Wait(Mutex* mutex) {
   static const auto next = Next(&CondVar::Wait);
   __tsan_release(mutex);
