@@ -100,8 +100,11 @@ absl::Status Store::Impl::Open() {
 }
 
 absl::StatusOr<Store::Contents> Store::Impl::Load() {
-  WARREN_ASSIGN_OR_RETURN(const Database::Lease db, database_->Borrow());
-  LoadedRecords loaded = LoadRecords(db.get(), present_);
+  LoadedRecords loaded;
+  {  // Elsewhere, present_mutex_ is locked before the database is borrowed.
+    WARREN_ASSIGN_OR_RETURN(const Database::Lease db, database_->Borrow());
+    loaded = LoadRecords(db.get(), present_);
+  }
   for (const GroupRecord& group : loaded.contents.groups)
     dead_->SetSnapshot(group.no, group.snapshot);
   const std::lock_guard lock(present_mutex_);
