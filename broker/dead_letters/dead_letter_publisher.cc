@@ -128,6 +128,14 @@ void SkipTargets(const queue::Deaths& deaths, queue::DeathReason reason, const T
   }
 }
 
+// A fanout finds its targets without any step. In a switchover, an ordinary one must not count as
+// slow, because letters that are put aside lose their order.
+uint64_t StepsOf(const RoutingResult& routed, const cluster::Site& site) {
+  constexpr uint64_t kStepsPerCopy = 100;
+  const size_t free_copies = site.role == cluster::SiteRole::kHandingOver ? 100 : 1;
+  return routed.steps + kStepsPerCopy * (std::max(routed.queue_count(), free_copies) - free_copies);
+}
+
 struct Growth {
   StoreDemand demand;
   bool only_moves = false;
@@ -345,8 +353,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                                                   .properties = *properties,
                                                   .body = base::BytesChain(stored->body()),
                                                   .message = message});
-  constexpr uint64_t kStepsPerCopy = 100;  // A fanout finds its targets without any step.
-  route_steps_ += routed.steps + kStepsPerCopy * (std::max<uint64_t>(routed.queue_count(), 1) - 1);
+  route_steps_ += StepsOf(routed, topology->site());
   if (routed.IsTooExpensive()) {
     LogTooExpensive(platform_.logger, queue);
     return Routed::kNowhere;
