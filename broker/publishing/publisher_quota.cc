@@ -18,6 +18,10 @@ constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
   StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
   if (!queue.traits().is_stream || message.message.producer) demand.in_memory += kMemoryPerMessage;
+  // The rates count a message once. Its copies each need memory and work until they are stored.
+  constexpr size_t kNarrowQueuesMax = 8;
+  constexpr uint64_t kTransitBytes = 4 << 10;
+  if (message.to.size() > kNarrowQueuesMax) demand.in_memory += kTransitBytes;
   return demand;
 }
 

@@ -1,4 +1,4 @@
-"""One message in a fanout of queues that dead-letter into each other."""
+"""Wide fanouts of a tenant, also of queues that dead-letter into each other."""
 
 import json
 import time
@@ -8,18 +8,19 @@ from tests.harness import runner
 from tests.harness.waiting import TIMEOUT
 from tests.harness.warren import Node
 
+RING = {"x-dead-letter-exchange": "amq.fanout", "x-max-length": 0}
+
 
 class FloodTest(unittest.TestCase):
     only_if_named = "it uses all cores for a minute"
 
-    def flood(self, node, queues):
+    def flood(self, node, queues, arguments=RING):
         node.ctl("add_vhost", "t")
         node.ctl("set_permissions", "-p", "t", node.login[0], ".*", ".*", ".*")
-        node.ctl("set_vhost_limits", "-p", "t", '{"max-memory-bytes": 500000000, "max-message-rate": 2000}')
+        node.ctl("set_vhost_limits", "-p", "t", '{"max-memory-bytes": 200000000, "max-message-rate": 2000}')
         names = [f"q{number}" for number in range(queues)]
         node.ctl("import_definitions", stdin=json.dumps({
-            "queues": [{"vhost": "t", "name": name, "durable": True, "arguments": {
-                "x-dead-letter-exchange": "amq.fanout", "x-max-length": 0}} for name in names],
+            "queues": [{"vhost": "t", "name": name, "durable": True, "arguments": arguments} for name in names],
             "bindings": [{"vhost": "t", "source": "amq.fanout", "destination": name, "destination_type": "queue",
                           "routing_key": ""} for name in names]}))
         node.client(vhost="t").publish("amq.fanout", "", b"1")
@@ -33,6 +34,14 @@ class FloodTest(unittest.TestCase):
         for count in range(300):
             node.client().publish_confirmed("quiet", [b"order"])
             self.assertLess(time.monotonic(), deadline, f"only {count} messages were confirmed")
+
+    def test_copies_on_their_way_raise_no_alarm(self):
+        node = self.enterContext(Node(settings={"shards": 4, "vm_memory_high_watermark.absolute": "450MB"}))
+        self.flood(node, 990, {"x-message-ttl": 0})
+        for client in [node.client(vhost="t") for _ in range(40)] * 300:
+            client.publish("amq.fanout", "", b"1", **{"delivery-mode": 2})
+        time.sleep(15)
+        self.assertFalse("alarm.on" in node.log())
 
     def test_the_vhost_can_be_deleted(self):
         node = self.enterContext(Node(settings={"shards": 4}))
