@@ -52,7 +52,9 @@ void Handover::Tick() {
 }
 
 void Handover::TryLock() {
-  commands_.DeclareQueue(QueueFor("lock"), [this](const auto& declared) {
+  amqp::client::QueueSpec lock = QueueFor("lock");
+  lock.passive = FollowsOldRun();  // That is much cheaper for RabbitMQ.
+  commands_.DeclareQueue(lock, [this, only_looks = lock.passive](const auto& declared) {
     const base::MonotonicTime now = run_->Now();
     run_->WakeAt(now);
     if (IsLockedByAnother(declared.status())) {
@@ -62,7 +64,7 @@ void Handover::TryLock() {
     } else if (declared.ok() || amqp::client::ReplyErrorOf(declared.status())) {
       turn_ = Turn::kOwn;
       is_locked_ = declared.ok();
-      wants_lock_ = wants_lock_ && is_locked_;
+      wants_lock_ = wants_lock_ && (is_locked_ || only_looks);
     } else {  // There is no connection.
       next_attempt_ = now + absl::Seconds(1);
     }

@@ -24,7 +24,8 @@ constexpr absl::Duration kSharedLookInterval = absl::Milliseconds(4);
 constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
 // A link that stops relies on a count of the source's messages for so long.
 constexpr absl::Duration kCountAgeMax = absl::Seconds(1);
-// It waits so long for a cluster that does not tell whether its queue still exists.
+// It waits so long for a cluster that does not tell whether its queue still exists, and for the
+// return of a deleted queue.
 constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
 // A message is acknowledged only when the destination has it on disk, so the rate is at most the
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
@@ -311,7 +312,7 @@ void MoveLink::BeforeStop(base::Callback<void()> done) {
   stopping_since_ = run_->Now();
   handover_->Lock();
   handover_->Tick();
-  needs_successor_until_ = *stopping_since_ + kSuccessorWaitMax;
+  can_be_followed_ = true;  // Until the first OnSuccessor().
   awaits_successor_ ? AwaitSuccessor() : EndWaitForSuccessor();
 }
 
@@ -323,11 +324,19 @@ bool MoveLink::OnSuccessor(links::Successor successor) {
   may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
                          !next->upstream.drains && !upstream().drains;
   const bool may_start = may_have_publishers_ && !handover_->IsLocking();
-  if (!awaits_successor_) return may_start && is_consumed_here_ == true;
-  if (!may_have_publishers_ || next->upstream.is_paused || !successor.has_node ||
-      !MayOverlap(*next))
-    needs_successor_until_ = {};
-  return may_start && handover_->has_looked();
+  can_be_followed_ =
+      may_have_publishers_ && !next->upstream.is_paused && successor.has_node && MayOverlap(*next);
+  if (awaits_successor_) return may_start && handover_->has_looked();
+  return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
+}
+
+bool MoveLink::ExpectsSuccessor() const {
+  return can_be_followed_ && run_->Now() < *stopping_since_ + kSuccessorWaitMax;
+}
+
+// Its consumer may be reconnecting.
+bool MoveLink::MustKeepEmptyQueue() const {
+  return ExpectsSuccessor() || (may_have_publishers_ && is_consumed_here_ != false);
 }
 
 // Notes whether the source would drop messages while no node runs the link.
@@ -388,7 +397,7 @@ void MoveLink::AwaitSuccessor() {
   const bool lacks_lock = !handover_->is_locked() && now > *stopping_since_ + kOldRunStallMax;
   const bool is_useless = is_destination_lost_ && !MustTakeRest();
   if (!cancelled_at_ &&
-      (handover_->HasSuccessor() || now >= needs_successor_until_ || lacks_lock || is_useless))
+      (handover_->HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless))
     cancelled_at_ = now;
   transfer_->SetWanted(!cancelled_at_ && LookForDemand() && !leaves_backlog_);
   const bool is_done =
@@ -409,7 +418,7 @@ void MoveLink::LookForSuccessor() {
     if (transfer_->source().is_changing() || transfer_->source().is_consuming() != consumes) return;
     const uint32_t others =
         queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
-    if (!queue.ok()) needs_successor_until_ = {};
+    if (!queue.ok() && !cancelled_at_) cancelled_at_ = run_->Now();
     handover_->LookForSuccessor(
         others, data_->queue->config.single_active_consumer || (queue.ok() && queue->messages > 0));
   });
@@ -433,7 +442,10 @@ void MoveLink::TakeRest() {
   const bool is_empty = has_moved_all && now - counted_at_ <= kCountAgeMax;
   const bool is_safe = !hold_->can_delete() || (is_empty && !MustKeepEmptyQueue());
   const bool has_waited = now - *stopping_since_ > kLocalLookTimeout;
-  if (is_safe ? !local_->is_busy() || has_waited : has_ended_here_ && has_waited) {
+  // A consumer that reconnects declares a deleted queue again.
+  const bool is_gone = has_waited && !ExpectsSuccessor();
+  if (has_ended_here_ ? is_gone || !hold_->can_delete()
+                      : is_safe && (!local_->is_busy() || has_waited)) {
     // A temporary queue of an application.
     if (is_safe && has_ended_here_) tally_->ForgetDeclaration();
     return std::exchange(may_stop_, nullptr)();
@@ -485,7 +497,7 @@ void MoveLink::CountRest() {
 }
 
 boost::json::object MoveLink::Describe() const {
-  if (may_stop_ != nullptr && awaits_successor_) {
+  if (may_stop_ != nullptr && (awaits_successor_ || (ExpectsSuccessor() && HasMovedAllTaken()))) {
     return {
         {"is_pulling", true},
         {links::kWhyLingering, absl::StrCat("waits for the next link, because the queue '",
@@ -494,7 +506,7 @@ boost::json::object MoveLink::Describe() const {
   if (may_stop_ == nullptr || !MustTakeRest()) return {{"is_pulling", is_pulling_}};
   const std::string why = absl::StrCat(
       "has not stopped yet, because RabbitMQ would delete the auto-delete queue '", source_queue(),
-      MustKeepEmptyQueue() && is_consumed_here_.has_value()
+      MustKeepEmptyQueue() && is_consumed_here_ == true
           ? "', which has a consumer here. It ends when another link or a consumer there keeps the "
             "queue"
           : "' with its messages. If they do not move, make room here, start a consumer there, or "

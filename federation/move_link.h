@@ -59,7 +59,8 @@ class MoveLink final : public links::LinkLogic {
   void TakeRest();
   bool ShouldRelease(bool has_others);
   void CountRest();
-  bool MustKeepEmptyQueue() const { return may_have_publishers_ && is_consumed_here_ != false; }
+  bool ExpectsSuccessor() const;
+  bool MustKeepEmptyQueue() const;
   void MeasureRoom();
   bool MeasureBacklog();
   bool WaitsForRoom() const;
@@ -122,6 +123,7 @@ class MoveLink final : public links::LinkLogic {
     uint64_t bytes = 0;
   } traffic_;
   base::MonotonicTime needs_successor_until_;
+  bool can_be_followed_ = false;
   bool awaits_successor_ = false;
   std::optional<base::MonotonicTime> cancelled_at_;
   absl::Duration successor_pause_;  // Between two looks. It grows while no message moves.

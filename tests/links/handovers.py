@@ -83,9 +83,7 @@ class RabbitMqTest(MoveTest):
     def test_all_messages_arrive_in_order(self):
         self.check_handovers("start", self.old, self.new)
 
-    def test_a_link_keeps_its_hold_beside_an_application_until_the_next_one_has_it(self):
-        self.consume(self.old, "held")
-        self.migrate("start")
+    def count_consumers_during_a_drain(self):
         link, = (row for row in self.new.rows("federation_status", "queue", "node") if row["queue"] == "held")
         looker, counts = self.connect(self.old), set()
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -93,7 +91,19 @@ class RabbitMqTest(MoveTest):
             while not steps.done():
                 counts.add(looker.ask("queue.declare", {"queue": "held", "passive": True}).fields["consumer-count"])
         steps.result()
-        self.assertEqual(counts, {2, 3})
+        return counts
+
+    def test_a_link_keeps_its_hold_beside_an_application_until_the_next_one_has_it(self):
+        self.consume(self.old, "held")
+        self.migrate("start")
+        self.assertEqual(self.count_consumers_during_a_drain(), {2, 3})
+
+    def test_an_empty_queue_outlasts_a_handover_while_its_consumer_reconnects(self):
+        first = self.consume(self.old, "held")
+        self.migrate("start")
+        first.close()
+        self.await_running()
+        self.assertEqual(self.count_consumers_during_a_drain(), {1, 2})
 
     def test_all_messages_return_in_order(self):
         self.migrate("start")
