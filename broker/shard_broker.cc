@@ -387,7 +387,7 @@ void ShardBroker::BeginNodeTasks() {
               shared_->node->Post(shard, [version](Shard& each) { each.UseProtocol(version); });
             }
           }});
-  members_->FollowProtocol();
+  if (shared_->node->ShardOfGroup(kCatalogGroup) == number_) members_->FollowProtocol();
 }
 
 // ---- The catalog --------------------------------------------------------------------------------
