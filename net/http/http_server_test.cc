@@ -49,6 +49,7 @@ class HttpServerTest : public ::testing::Test, protected HttpHandler {
     server_ = *std::move(opened);
     server_->Start(this);
   }
+  void TearDown() override { server_.reset(); }  // Its thread calls this object.
   uint16_t port(size_t listener = 0) const { return server_->listeners()[listener].port; }
 
   void Handle(HttpRequest request, std::unique_ptr<HttpReplier> replier) override {
