@@ -62,6 +62,8 @@ void Node::OnFetch() {
       const Index index(*pending.missing.First());
       const auto body = source->Serve(index);
       if (!body.has_value()) break;
+      if (body->entry != nullptr && body->entry->id.term != pending.installed->terms.TermAt(index))
+        break;
       if (body->entry != nullptr) install.bodies.emplace(index, *body->entry);
       pending.missing.PopFirst();
       ++world_.stats().fetched;
@@ -74,15 +76,19 @@ void Node::OnFetch() {
   }
 }
 
-// Returns a reachable node that has applied all entries covered by the snapshot.
+// Returns a reachable node that has applied all entries covered by the snapshot. Without one, any
+// node may have the entries in its log; the real host asks these too.
 Node* Node::PickSource(Index snapshot) {
   std::vector<Node*> sources;
+  std::vector<Node*> behind;
   for (const auto& other : world_.nodes()) {
     const bool reachable = other->id() != id_ && other->IsRunning() &&
                            world_.network().IsOpen(id_, other->id()) &&
                            world_.network().IsOpen(other->id(), id_);
-    if (reachable && other->machine_.last().id.index >= snapshot) sources.push_back(other.get());
+    if (reachable)
+      (other->machine_.last().id.index >= snapshot ? sources : behind).push_back(other.get());
   }
+  if (sources.empty()) sources = std::move(behind);
   return sources.empty() ? nullptr : DrawOneOf(rng_, sources);
 }
 
