@@ -53,7 +53,7 @@ void Handover::Tick() {
 
 void Handover::TryLock() {
   amqp::client::QueueSpec lock = QueueFor("lock");
-  lock.passive = FollowsOldRun();  // That is much cheaper for RabbitMQ.
+  lock.passive = FollowsOldRun() && !wants_lock_;  // That is much cheaper for RabbitMQ.
   commands_.DeclareQueue(lock, [this, only_looks = lock.passive](const auto& declared) {
     const base::MonotonicTime now = run_->Now();
     run_->WakeAt(now);

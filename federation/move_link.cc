@@ -108,13 +108,18 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   links::Transfer::Options options;
   options.source.consumer.queue = source_queue();
   options.source.consumer.consumer_tag = upstream().consumer_tag;
+  const int64_t priority = handover_->Priority();
   // A consumer with a higher priority would take the active place from the link.
   if (!queue.config.single_active_consumer || holds_by_consuming_)
-    options.source.consumer.arguments = {{"x-priority", handover_->Priority()}};
-  // RabbitMQ 4 then passes the active place on in order. After a cancel, a quorum queue would
-  // deliver the messages that were on their way behind newer ones.
-  if (queue.config.single_active_consumer)
-    options.source.sharing_priority = handover_->Priority() - int64_t{INT32_MIN};
+    options.source.consumer.arguments = {{"x-priority", priority}};
+  if (run_->Supports(links::End::kSource, broker::kLinksCapability)) {
+    // That consumer is replaced, and must not take turns with its replacement.
+    if (!queue.config.single_active_consumer) options.source.sharing_priority = priority - 1;
+  } else if (queue.config.single_active_consumer) {
+    // RabbitMQ 4 then passes the active place on in order. After a cancel, a quorum queue would
+    // deliver the messages that were on their way behind newer ones.
+    options.source.sharing_priority = priority - int64_t{INT32_MIN};
+  }
   options.source.uses_get = queue.auto_delete;
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
@@ -443,7 +448,8 @@ void MoveLink::TakeRest() {
   const bool is_safe = !hold_->can_delete() || (is_empty && !MustKeepEmptyQueue());
   const bool has_waited = now - *stopping_since_ > kLocalLookTimeout;
   // A consumer that reconnects declares a deleted queue again.
-  const bool is_gone = has_waited && !ExpectsSuccessor();
+  if (ExpectsSuccessor()) expected_at_ = now;
+  const bool is_gone = has_waited && now - expected_at_ > kLocalLookTimeout;
   if (has_ended_here_ ? is_gone || !hold_->can_delete()
                       : is_safe && (!local_->is_busy() || has_waited)) {
     // A temporary queue of an application.
@@ -453,7 +459,9 @@ void MoveLink::TakeRest() {
   if (has_moved_all && !is_safe) taken_at_end_.reset();  // More may have arrived.
   const bool has_others = release_at_.has_value();
   if (has_others && HasMovedAllTaken()) handover_->Unlock();
-  transfer_->SetWanted(!is_safe && !has_others && taken_at_end_ && !has_all);
+  if (handover_->FollowsOldRun()) handover_->Announce();
+  transfer_->SetWanted(handover_->HasTurn() && !is_safe && !has_others && taken_at_end_ &&
+                       !has_all);
   run_->WakeAt(now + kBusyLookInterval);
   if (hold_->can_delete()) CountRest();
 }
@@ -464,6 +472,7 @@ bool MoveLink::ShouldRelease(bool has_others) {
   constexpr absl::Duration kWait = absl::Seconds(1);
   const base::MonotonicTime now = run_->Now();
   if (!has_others) {
+    if (release_at_) handover_->Lock();
     was_alone_ = true;
     release_at_.reset();
   } else if (!release_at_) {

@@ -132,6 +132,7 @@ class MoveLink final : public links::LinkLogic {
   // See BeforeStop().
   base::Callback<void()> may_stop_;
   std::optional<base::MonotonicTime> stopping_since_;
+  base::MonotonicTime expected_at_;  // When ExpectsSuccessor() was last true.
   base::MonotonicTime next_local_look_;
   bool has_ended_here_ = false;           // The queue of this cluster was deleted.
   std::optional<uint64_t> taken_at_end_;  // When it has taken the messages that it has counted.

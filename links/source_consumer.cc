@@ -147,7 +147,7 @@ void SourceConsumer::Consume() {
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
   began_sharing_ = shares_ && is_warren_;
-  if (shares_ && !is_warren_ && options_.sharing_priority)
+  if (shares_ && options_.sharing_priority)
     consumer.arguments.Set("x-priority", *options_.sharing_priority);
   if (began_sharing_) {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";

@@ -37,7 +37,7 @@ class SourceConsumer {
     bool uses_get = false;
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
-    // For a consumer that begins at another broker than Warren during SetSharing().
+    // For a consumer that begins during SetSharing().
     std::optional<int64_t> sharing_priority{};
   };
   struct Events {

@@ -111,4 +111,4 @@ class RabbitMqTest(MoveTest):
 
 
 if __name__ == "__main__":
-    runner.main()
+    runner.main(jobs=1)  # A link that gets too little time cannot keep up with a short queue.
