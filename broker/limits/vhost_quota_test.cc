@@ -184,6 +184,7 @@ TEST_F(VhostQuotaTest, TruncatedNoteHasNoEffect) {
 }
 
 TEST_F(VhostQuotaTest, UseIsUnknownWhileAnotherNodeReplaysItsQueues) {
+  Limit(&cluster::VhostLimits::max_stored_bytes, 1000);
   Exchange();
   nodes_[0].context().is_complete = true;
   nodes_[1].context().replaying_shards = 1;
