@@ -160,21 +160,30 @@ def measure(pair, tool, options):
     return rates
 
 
-def run(options, stack):
-    tool, rates = LoadTool(), []
+def compare_links(tool, options):
+    rates = []
     for is_rabbitmq in (False, True) if options.against else (False,):
         with contextlib.ExitStack() as brokers:
             rates.append(measure(sides.Pair(brokers, is_rabbitmq), tool, options))
     for kind, theirs in (rates[1] if options.against else {}).items():
         if kind in rates[0]:
             print_figure(f"links.{kind}.ratio", rates[0][kind] / theirs, "times")
-    migration.measure(tool, _TINY if options.tiny else 1_000_000, is_rabbitmq=bool(options.against))
-    many(stack.enter_context(WarrenCluster()), 12 if options.tiny else 500)
+
+
+def run(options, stack):
+    tool = LoadTool()
+    if options.only in (None, "rates"):
+        compare_links(tool, options)
+    if options.only in (None, "migrate"):
+        migration.measure(tool, _TINY if options.tiny else 1_000_000, is_rabbitmq=bool(options.against))
+    if options.only in (None, "many"):
+        many(stack.enter_context(WarrenCluster()), 12 if options.tiny else 500)
     return []
 
 
 def main(arguments):
     parser = new_parser("links", __doc__)
+    parser.add_argument("--only", choices=["rates", "migrate", "many"], help="measure only this part")
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
     parser.add_argument("--tiny", action="store_true", help="only check that the measurement works")
     return run_and_clean_up(run, parser.parse_args(arguments))
