@@ -7,6 +7,7 @@
 
 #include "amqp/properties.h"
 #include "broker/dead_letters/waiting_queue.h"
+#include "broker/limits/fan_out.h"
 #include "broker/limits/message_memory.h"
 #include "replication/protocol/versions.h"
 
@@ -367,8 +368,9 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if ((multiplies || is_chained) && HasDelayedSwitchover(*topology) &&
       topology->settings().protocol >= replication::kProtocolTenants)
     return Routed::kPutAside;
-  return multiplies && is_chained ? SendWithinRates(letter, queue, routed)
-                                  : SendWithinQuota(letter, queue, routed);
+  const bool is_wide = routed.queue_count() > kCopiesPerMessage;
+  return is_wide || is_chained ? SendWithinRates(letter, queue, routed)
+                               : SendWithinQuota(letter, queue, routed);
 }
 
 // Letters that multiply or die again could prevent a switchover, for all vhosts. After a while,
@@ -382,8 +384,8 @@ bool DeadLetterPublisher::HasDelayedSwitchover(const Topology& topology) {
   return platform_.now() - switchover_seen_at_ > kGrace;
 }
 
-// Queues that dead-letter into each other make millions of copies of one message, and store few of
-// them at a time. So the further copies count as published.
+// A wide dead-letter exchange, or queues that dead-letter into each other, can make millions of
+// copies and store few of them at a time. So these copies count as published.
 DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinRates(const Letter& letter,
                                                                  const cluster::Queue& source,
                                                                  const RoutingResult& routed) {
@@ -394,10 +396,10 @@ DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinRates(const Letter& l
   const uint64_t tickets_before = last_ticket_;
   const Routed result = SendWithinQuota(letter, source, routed);
   if (quota == nullptr || last_ticket_ == tickets_before) return result;
-  const uint64_t copies = routed.queue_count() - 1;
+  const uint64_t messages = CountAsMessages(routed.queue_count());
   RateTurn turn;
   static_cast<void>(
-      quota->Await(MessageDemand(copies, copies * letter.dead.content.size()), &turn));
+      quota->Await(MessageDemand(messages, messages * letter.dead.content.size()), &turn));
   return result;
 }
 

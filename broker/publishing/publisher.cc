@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "broker/access/user_names.h"
+#include "broker/limits/fan_out.h"
 #include "broker/ports/availability.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
@@ -266,6 +267,9 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
         absl::StrCat("routing the message takes more than ", kRouteStepsMax,
                      " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
   }
+  // The last in line is the placeholder of this message; see PublishWithinQuota().
+  if (queues > kCopiesPerMessage && !waiting_.empty())
+    waiting_.back().unpaid_messages = CountAsMessages(queues);
   if (exchange_.vhost->record().tracing) Trace(checked, routed.copies);
   if (topology.HasRestores() && (message.wants_confirm || kept != nullptr) &&
       (queues == 0 ? topology.AwaitsRestore(*exchange_.vhost, *exchange_.view, checked.keys.all)

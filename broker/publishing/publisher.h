@@ -164,6 +164,7 @@ class Publisher final : public QueuePublisher {
     QuotaCharge reserved = {};  // For the next queue.
     // If not 0, this is no message. It charges the rates for the one that follows.
     uint64_t unpaid_bytes = 0;
+    uint64_t unpaid_messages = 1;  // Each of that size; see CountAsMessages().
     RateTurn turn = {};
 
     size_t MemoryBytes() const {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/limits/fan_out.h"
 #include "broker/limits/message_memory.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/publisher.h"
@@ -18,10 +19,8 @@ constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
   StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
   if (!queue.traits().is_stream || message.message.producer) demand.in_memory += kMemoryPerMessage;
-  // The rates count a message once. Its copies each need memory and work until they are stored.
-  constexpr size_t kNarrowQueuesMax = 8;
-  constexpr uint64_t kTransitBytes = 4 << 10;
-  if (message.to.size() > kNarrowQueuesMax) demand.in_memory += kTransitBytes;
+  constexpr uint64_t kTransitBytes = 4 << 10;  // For each copy, until it is stored.
+  if (message.to.size() > kCopiesPerMessage) demand.in_memory += kTransitBytes;
   return demand;
 }
 
@@ -116,8 +115,11 @@ QuotaWait Publisher::Reserve(StoreDemand demand, QuotaCharge* reserved) const {
 
 // Each copy needs room of its own. Once a queue has the message, the others wait for room.
 bool Publisher::SendWaiting(Waiting* waiting) {
-  if (waiting->unpaid_bytes > 0)
-    return Passes(sender_.quota->Await(MessageDemand(1, waiting->unpaid_bytes), &waiting->turn));
+  if (waiting->unpaid_bytes > 0) {
+    const uint64_t messages = waiting->unpaid_messages;
+    return Passes(sender_.quota->Await(MessageDemand(messages, messages * waiting->unpaid_bytes),
+                                       &waiting->turn));
+  }
   const OutgoingMessage& outgoing = waiting->outgoing;
   for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
     const QueuePointer& queue = outgoing.to[waiting->sent];

@@ -201,13 +201,11 @@ class QuotasTest(QuotaCase):
         client.ask("queue.purge", {"queue": "volatile"})
         await_that(lambda: client.take_all("volatile"), "the dead letter arrives", 2 * TIMEOUT)
 
-    def test_letters_that_multiply_by_themselves_keep_the_rate(self):
+    def test_letters_that_die_again_by_themselves_keep_the_rate(self):
         self.declare("first", dead_letter_exchange="", dead_letter_routing_key="second")
-        self.declare("second", dead_letter_exchange="amq.fanout")
+        self.declare("second", dead_letter_exchange="", dead_letter_routing_key="a")
+        self.declare("a")
         client = self.client()
-        for target in "abc":
-            self.declare(target)
-            client.ask("queue.bind", {"queue": target, "exchange": "amq.fanout"})
         client.publish_confirmed("first", [b"x"] * 100)
         self.limit("max-message-rate", 1)
         for queue in ("second", "first"):
@@ -215,6 +213,35 @@ class QuotasTest(QuotaCase):
         await_that(self.waiting_letters, "letters wait")
         self.node.ctl("clear_vhost_limits", "-p", self.vhost)
         await_that(lambda: client.ask("queue.declare", {"queue": "a", "passive": True}).fields["message-count"] == 100,
+                   "all letters arrive")
+
+    def bind_many(self, count):
+        client = self.client()
+        for number in range(count):
+            client.ask("queue.declare", {"queue": f"t{number}"})
+            client.ask("queue.bind", {"queue": f"t{number}", "exchange": "amq.fanout"})
+
+    def test_the_rate_counts_a_message_once_for_each_eight_queues(self):
+        self.bind_many(40)
+        client = self.client()
+        began = time.monotonic()
+        self.limit("max-message-rate", 10)
+        for _ in range(4):
+            client.publish("amq.fanout", "", b"x")
+        await_that(lambda: client.ask("queue.declare", {"queue": "t0", "passive": True}).fields["message-count"] == 4,
+                   "the messages arrive")
+        self.assertGreaterEqual(time.monotonic() - began, 0.99)  # They count as 20, and 10 pass at once.
+
+    def test_letters_for_many_queues_keep_the_rate(self):
+        self.bind_many(9)
+        self.declare("source", dead_letter_exchange="amq.fanout")
+        client = self.client()
+        client.publish_confirmed("source", [b"x"] * 100)
+        self.limit("max-message-rate", 1)
+        self.node.ctl("set_policy", "-p", self.vhost, "source", "^source$", '{"max-length": 0}')
+        await_that(self.waiting_letters, "letters wait")
+        self.node.ctl("clear_vhost_limits", "-p", self.vhost)
+        await_that(lambda: client.ask("queue.declare", {"queue": "t0", "passive": True}).fields["message-count"] == 100,
                    "all letters arrive")
 
     def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
