@@ -121,6 +121,7 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
     options.source.sharing_priority = priority - int64_t{INT32_MIN};
   }
   options.source.uses_get = queue.auto_delete;
+  options.source.is_quorum_queue = queue.type == cluster::QueueType::kQuorum;
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
   options.rate_limit = upstream().rate_limit;

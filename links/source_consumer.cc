@@ -69,9 +69,14 @@ void SourceConsumer::OnClosed(const absl::Status& why) {
   if (!options_.uses_get || !absl::IsFailedPrecondition(why) || unacknowledged_.empty())
     return run_->Fail(why);
   unacknowledged_ = settled_tags_ = {};
-  last_returned_ = last_tag_;
   tag_.clear();
   is_changing_ = true;
+  OpenNextChannel();
+}
+
+void SourceConsumer::OpenNextChannel() {
+  last_returned_ = last_tag_;
+  granted_ = taken_;
   run_->OpenChannel(End::kSource, [this](const auto& channel) {
     if (run_->IsOver()) return;
     if (!channel.ok()) return run_->Fail(channel.status());
@@ -106,21 +111,46 @@ uint64_t SourceConsumer::Ungranted() const {
 
 void SourceConsumer::Update(Demand demand) {
   if (run_->IsOver() || is_changing_) return;
-  const bool polls = options_.uses_get && (!is_queue_kept_ || settled_ < last_returned_);
+  if (is_consuming() && MustEnd(demand)) return EndConsumer();
   if (!is_consuming()) {
     Acknowledge();
     if (demand != Demand::kTake) return;
-    if (polls) return GetMore();
+    if (Polls()) return GetMore();
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
-  } else if (demand == Demand::kNone || polls || is_outdated_ ||
-             (demand != Demand::kStay && (taken_ == options_.messages_max || is_stuck_))) {
-    Cancel(std::exchange(tag_, ""));
   } else if ((began_sharing_ && !shares_) ||
              (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0)) {
     Consume();
   } else {
     Acknowledge();
   }
+}
+
+bool SourceConsumer::MustEnd(Demand demand) const {
+  if (demand == Demand::kNone || Polls()) return true;
+  return demand != Demand::kStay && (is_outdated_ || is_stuck_ || taken_ == options_.messages_max);
+}
+
+// Each message that arrives after the look returns once, which counts for its delivery limit.
+void SourceConsumer::EndConsumer() {
+  if (!EndsQuietly() || taken_ >= granted_) return Cancel(std::exchange(tag_, ""));
+  if (!IsIdle() || is_looking_) return;
+  if (is_quiet_) {
+    tag_.clear();
+    Acknowledge();
+    is_changing_ = true;
+    channel_->OnClosed(nullptr);
+    return std::exchange(channel_, nullptr)->Close([this](const auto&) { OpenNextChannel(); });
+  }
+  is_looking_ = true;
+  client::QueueSpec queue(options_.consumer.queue);
+  queue.passive = true;
+  channel_->DeclareQueue(queue, [this, taken = taken_](const absl::StatusOr<client::Reply>& reply) {
+    is_looking_ = false;
+    if (!reply.ok()) return;  // OnClosed() handles the error.
+    is_quiet_ = taken == taken_;
+    events_.changed();
+    is_quiet_ = false;
+  });
 }
 
 void SourceConsumer::SetPrefetch(uint16_t prefetch) {
@@ -144,6 +174,12 @@ void SourceConsumer::Consume() {
     channel_->SetPrefetch(prefetch, client::PrefetchScope::kConsumer, nullptr);
   }
   client::ConsumeSpec consumer = options_.consumer;
+  // RabbitMQ 3 would send the messages of a cancelled consumer again to one with the same tag. The
+  // end of a channel returns the messages in the order of these tags.
+  if (EndsQuietly() && !consumer.consumer_tag.empty()) {
+    consumer.consumer_tag = absl::StrCat(consumer.consumer_tag.substr(0, 170), "-",
+                                         absl::Dec(last_tag_, absl::kZeroPad12));
+  }
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
   began_sharing_ = shares_ && is_warren_;
@@ -198,7 +234,7 @@ void SourceConsumer::GetMore() {
 // ---- Messages -----------------------------------------------------------------------------------
 
 void SourceConsumer::OnDelivery(client::DeliveryView message) {
-  if (run_->IsOver()) return;
+  if (run_->IsOver() || channel_ == nullptr) return;  // The channel may be closing.
   message.tag = amqp::DeliveryTag(message.tag.value() + last_returned_);
   // An acknowledgement of several messages would include the one that is missing.
   if (message.tag.value() != ++last_tag_) {

@@ -24,6 +24,11 @@ namespace warren::links {
 //  - With `messages_max`, the source is never allowed to send more. Each acknowledgement allows
 //    another delivery, so the last acknowledgements wait until the consumer is cancelled.
 //
+// A cancel makes a quorum queue of RabbitMQ take back the deliveries that are on their way, and
+// reorder them. So with `is_quorum_queue`, the acknowledgements wait before the consumer ends. It
+// is cancelled if that uses up its prefetch count. Otherwise its channel is replaced when it is
+// idle.
+//
 // Fails the link if the source cancels the consumer or closes the channel; but see OnClosed().
 class SourceConsumer {
  public:
@@ -35,6 +40,7 @@ class SourceConsumer {
     uint32_t delivery_limit = 0;
     // Uses basic.get, because a broker deletes an auto-delete queue when its consumer ends.
     bool uses_get = false;
+    bool is_quorum_queue = false;  // The source queue is known to be one.
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
     // For a consumer that begins during SetSharing().
@@ -76,6 +82,10 @@ class SourceConsumer {
   // probably been returned as often.
   bool SeesManyReturns() const { return sees_many_returns_; }
   bool is_warren() const { return is_warren_; }
+  // Returns true if acknowledgements wait before the consumer ends.
+  bool EndsQuietly() const { return !is_warren_ && options_.is_quorum_queue; }
+  // Returns true while messages are taken with basic.get.
+  bool Polls() const { return options_.uses_get && (!is_queue_kept_ || settled_ < last_returned_); }
   bool is_consuming() const { return !tag_.empty(); }
   bool is_changing() const { return is_changing_; }
   // Returns true if the source cancels the consumer when Options::exchange is deleted.
@@ -98,6 +108,9 @@ class SourceConsumer {
   uint64_t Ungranted() const;
   void Attach(std::shared_ptr<amqp::client::Channel> channel);
   void OnClosed(const absl::Status& why);
+  void OpenNextChannel();
+  bool MustEnd(Demand demand) const;
+  void EndConsumer();
   void Consume();
   void Cancel(const std::string& tag);
   void OnChanged();
@@ -123,6 +136,9 @@ class SourceConsumer {
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
+
+  bool is_looking_ = false;  // Whether deliveries are on their way.
+  bool is_quiet_ = false;    // None has arrived during the look that has just ended.
 
   bool sees_many_returns_ = false;
   std::vector<amqp::client::BindingSpec> removed_;

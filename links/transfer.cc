@@ -186,6 +186,8 @@ Demand Transfer::DemandOnSource() const {
   if (options_.when_empty == WhenEmpty::kFinish && !source_.is_warren() && source_.is_consuming()) {
     if (is_draining_ ? sink_->AwaitsAnswers() : held_ > 0) return Demand::kStay;
   }
+  // Otherwise acknowledgements could still wait when the connection closes.
+  if (is_draining_ && source_.EndsQuietly()) return Demand::kStay;
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
   return is_open_ && !has_copy_ && !is_draining_ ? Demand::kTake : Demand::kKeep;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/client/assembly.h"
+#include "amqp/client/server_kind.h"
 
 namespace warren::amqp::client {
 Session::Session(const ConnectionOptions& options, SessionHost* host)
@@ -186,8 +187,9 @@ void Session::Close() {
     End(absl::CancelledError("closed by the client"));
     return;
   }
+  const bool returns_messages = !IsRabbitMqBefore43(server_properties_);
   for (const auto& channel : channels_) {
-    if (channel != nullptr) channel->ReturnMessages();
+    if (channel != nullptr && returns_messages) channel->ReturnMessages();
   }
   AppendMethodFrame(OutputFor()->text(), 0,
                     ConnectionClose{.reply_code = 200, .reply_text = "Goodbye"});

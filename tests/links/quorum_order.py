@@ -1,0 +1,66 @@
+"""The order of messages from RabbitMQ's quorum queues without a delivery limit, which put returned ones at their end."""
+
+import contextlib
+import unittest
+
+from tests.harness import rabbitmq, runner
+from tests.harness.programs import Missing
+from tests.harness.waiting import await_that
+from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
+from tests.links.migration import queue
+from tests.links.moves import MoveTest
+
+COUNT = 6000
+
+
+class RabbitMqTest(MoveTest):
+    only_if_named = WITH_RABBITMQ
+    is_version_3 = False
+
+    def setUp(self):
+        try:
+            installation = rabbitmq.find(with_mirrors=self.is_version_3)
+        except Missing as why:
+            raise unittest.SkipTest(str(why)) from None
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True, installation=installation)
+        self.await_api()
+        self.new = one_node(self.enterContext, "new")
+
+    def check_order(self, every_1000=lambda: None, **arguments):
+        """A consumer that takes one message at a time makes its link pause again and again."""
+        if not self.old.installation.version.startswith("3."):
+            arguments["delivery_limit"] = -1
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", **arguments)]})
+        self.fill(self.old, "q", [b"%d" % number for number in range(COUNT)])
+        self.migrate("start", "--accept-differences")
+        numbers = []
+        with contextlib.closing(self.consume(self.new, "q", prefetch=1)) as client:
+            for count in range(1, COUNT + 1):
+                frame = self.receive(client)
+                client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+                numbers.append(int(frame.body))
+                if count % 1000 == 0:
+                    every_1000()
+        self.assertEqual([(a, b) for a, b in zip([-1, *numbers], numbers) if b != a + 1][:6], [])
+
+    def test_a_link_that_pauses_keeps_the_order(self):
+        self.check_order()
+        client = self.connect(self.old)
+        await_that(lambda: client.ask("queue.declare", {"queue": "q", "passive": True}).fields["consumer-count"] == 0,
+                   "the link leaves an empty queue that has no consumer here")
+
+    def test_a_link_that_restarts_keeps_the_order(self):
+        def restart():
+            for link in self.new.rows("federation_status", "id"):
+                self.new.ctl("restart_federation_link", link["id"])
+        # So the link holds many messages that wait for room.
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 200, "overflow": "reject-publish"}')
+        self.check_order(restart, single_active_consumer=True)
+
+
+class Version3RabbitMqTest(RabbitMqTest):
+    is_version_3 = True
+
+
+if __name__ == "__main__":
+    runner.main()
