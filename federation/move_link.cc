@@ -210,7 +210,10 @@ void MoveLink::OnWake() {
   MeasureRoom();
   transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
                                            : upstream().prefetch);
-  transfer_->SetQueueKept(hold_ && hold_->is_last() && NeedsConsumer(data_->queue->config));
+  const bool replaces_hold = MustTakeRest() && old_hold_until_ != base::MonotonicTime() &&
+                             now < old_hold_until_ + kOldRunStallMax;
+  transfer_->SetQueueKept(((hold_ && hold_->is_last()) || replaces_hold) &&
+                          NeedsConsumer(data_->queue->config));
   transfer_->SetWanted(ShouldSubscribe());
   // `migrate start` relies on this: the queue of a running link is safe.
   const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
@@ -312,7 +315,9 @@ void MoveLink::PreventExpiry() {
 // consumer, such as the hold of the link's successor. Only the end of the queue here makes it give
 // up, because the messages would have ended with it.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
-  awaits_successor_ = MustTakeRest() ? !hold_->is_last() : run_->Now() < needs_successor_until_;
+  const bool is_busy = run_->Now() < needs_successor_until_;
+  keeps_taking_ = is_busy && MustTakeRest() && hold_->is_last() && !transfer_->source().Polls();
+  awaits_successor_ = MustTakeRest() ? !hold_->is_last() || keeps_taking_ : is_busy;
   if (!MustTakeRest() && !awaits_successor_) return done();
   may_stop_ = std::move(done);
   stopping_since_ = run_->Now();
@@ -373,11 +378,11 @@ bool MoveLink::ShouldSubscribe() {
   // The first looks for demand have no answer yet.
   const bool lacks_demand = !is_pulling_ && handover_->TimeAsFollower() > absl::Seconds(1);
   if (handover_->FollowsOldRun() && is_reported_ &&
-      (source.is_consuming() || source.options().uses_get || lacks_demand))
+      (source.is_consuming() || source.Polls() || lacks_demand))
     handover_->Announce();
   if (source.is_consuming() || source.is_changing()) return true;
   if (holds_by_consuming_) return is_pulling_;
-  if (!is_pulling_ || !handover_->FollowsOldRun() || source.options().uses_get) return false;
+  if (!is_pulling_ || !handover_->FollowsOldRun() || source.Polls()) return false;
   if (data_->queue->config.single_active_consumer) return true;
   if (!source_commands().is_busy() && !has_seen_empty_source_) {
     source_commands().FindQueue(source_queue(), [this](const auto& queue) {
@@ -405,11 +410,11 @@ void MoveLink::AwaitSuccessor() {
   if (!cancelled_at_ &&
       (handover_->HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless))
     cancelled_at_ = now;
-  transfer_->SetWanted(!cancelled_at_ && LookForDemand() && !leaves_backlog_);
+  transfer_->SetWanted(!cancelled_at_ && (keeps_taking_ || (LookForDemand() && !leaves_backlog_)));
   const bool is_done =
       cancelled_at_ && (HasMovedAllTaken() || !may_have_publishers_ || is_destination_lost_ ||
                         now > std::max(*cancelled_at_, busy_until_) + kOldRunStallMax);
-  if (is_done || (hold_ && hold_->is_last())) return EndWaitForSuccessor();
+  if (is_done || (hold_ && hold_->is_last() && !keeps_taking_)) return EndWaitForSuccessor();
   if (cancelled_at_) return run_->WakeAt(now + kBusyLookInterval);
   run_->WakeAt(now + successor_pause_);
   successor_pause_ = std::clamp(4 * successor_pause_, kBusyLookInterval, kIdleLookInterval);

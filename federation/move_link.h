@@ -125,6 +125,7 @@ class MoveLink final : public links::LinkLogic {
   base::MonotonicTime needs_successor_until_;
   bool can_be_followed_ = false;
   bool awaits_successor_ = false;
+  bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
   std::optional<base::MonotonicTime> cancelled_at_;
   absl::Duration successor_pause_;  // Between two looks. It grows while no message moves.
   bool is_destination_lost_ = false;

@@ -15,7 +15,9 @@ QUEUES = [
     queue("short", max_length=150), queue("replicated", "quorum", max_length=150), queue("brief", message_ttl=9000),
     queue("single", max_length=150, single_active_consumer=True),
     queue("single-replicated", "quorum", max_length=150, single_active_consumer=True),
-    queue("held", auto_delete=True), queue("held-single", auto_delete=True, max_length=150, single_active_consumer=True)]
+    queue("held", auto_delete=True), queue("held-single", auto_delete=True, max_length=150, single_active_consumer=True),
+    queue("held-short", auto_delete=True, max_length=150, message_ttl=9000), queue("expiring")]
+PROPERTIES = {"expiring": {"expiration": "1500"}}
 NAMES = [each["name"] for each in QUEUES]
 
 
@@ -53,7 +55,7 @@ class RabbitMqTest(MoveTest):
         await_that(lambda: {row["status"] for row in self.new.rows("federation_status", "status")} == {"running"}, "links run")
 
     def check_handovers(self, step, source, destination):
-        first = [self.consume(source, name) for name in ("held", "held-single")]
+        first = [self.consume(source, name) for name in ("held", "held-single", "held-short")]
         self.migrate(step)
         self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
         await_that(lambda: all(len(row["members"]) == 3 for row in self.new.rows("list_queues", "members")), "mirrors")
@@ -84,12 +86,15 @@ class RabbitMqTest(MoveTest):
         self.check_handovers("start", self.old, self.new)
 
     def count_consumers_during_a_drain(self):
-        link, = (row for row in self.new.rows("federation_status", "queue", "node") if row["queue"] == "held")
+        return self.count_consumers("held", lambda link: self.nodes[link["node"].removeprefix("warren@")].attempt("drain"))
+
+    def count_consumers(self, name, hand_over):
+        link, = (row for row in self.new.rows("federation_status", "id", "queue", "node") if row["queue"] == name)
         looker, counts = self.connect(self.old), set()
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            steps = pool.submit(lambda: (self.nodes[link["node"].removeprefix("warren@")].attempt("drain"), self.await_running()))
+            steps = pool.submit(lambda: (hand_over(link), self.await_running()))
             while not steps.done():
-                counts.add(looker.ask("queue.declare", {"queue": "held", "passive": True}).fields["consumer-count"])
+                counts.add(looker.ask("queue.declare", {"queue": name, "passive": True}).fields["consumer-count"])
         steps.result()
         return counts
 
@@ -104,6 +109,15 @@ class RabbitMqTest(MoveTest):
         first.close()
         self.await_running()
         self.assertEqual(self.count_consumers_during_a_drain(), {1, 2})
+
+    def test_an_auto_delete_queue_that_would_drop_messages_is_consumed_all_the_time(self):
+        first = self.consume(self.old, "held-short")
+        self.migrate("start")
+        self.consume(self.new, "held-short")
+        first.close()
+        self.await_running()
+        counts = self.count_consumers("held-short", lambda link: self.new.ctl("restart_federation_link", link["id"]))
+        self.assertGreaterEqual(min(counts), 2)  # One is the hold.
 
     def test_all_messages_return_in_order(self):
         self.migrate("start")
