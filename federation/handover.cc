@@ -51,24 +51,27 @@ void Handover::Tick() {
   run_->Now() < next_attempt_ ? run_->WakeAt(next_attempt_) : TryLock();
 }
 
+// A deletion only looks: it fails if another connection has the lock. RabbitMQ logs no error if
+// the queue is missing, as it is at most starts of a link.
 void Handover::TryLock() {
-  amqp::client::QueueSpec lock = QueueFor("lock");
-  lock.passive = FollowsOldRun() && !wants_lock_;  // That is much cheaper for RabbitMQ.
-  commands_.DeclareQueue(lock, [this, only_looks = lock.passive](const auto& declared) {
+  const bool only_looks = !wants_lock_;
+  const auto answered = [this, only_looks](const absl::StatusOr<amqp::client::Reply>& reply) {
     const base::MonotonicTime now = run_->Now();
     run_->WakeAt(now);
-    if (IsLockedByAnother(declared.status())) {
+    if (IsLockedByAnother(reply.status())) {
       if (!HasTurn()) turn_ = Turn::kOldRun;
       if (!follows_since_) follows_since_ = now;
       next_attempt_ = now + std::exchange(pause_, std::min(2 * pause_, kLockPauseMax));
-    } else if (declared.ok() || amqp::client::ReplyErrorOf(declared.status())) {
+    } else if (reply.ok() || amqp::client::ReplyErrorOf(reply.status())) {
       turn_ = Turn::kOwn;
-      is_locked_ = declared.ok();
+      is_locked_ = reply.ok() && !only_looks;
       wants_lock_ = wants_lock_ && (is_locked_ || only_looks);
     } else {  // There is no connection.
       next_attempt_ = now + absl::Seconds(1);
     }
-  });
+  };
+  only_looks ? commands_.DeleteQueue(QueueFor("lock").name, answered)
+             : commands_.DeclareQueue(QueueFor("lock"), answered);
 }
 
 void Handover::Announce() {

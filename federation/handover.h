@@ -29,7 +29,6 @@ class Handover {
   // If clocks differ or the number wraps, the order stays too: only equal priorities take turns.
   int64_t Priority() const;
 
-  void AwaitTurn() { turn_ = Turn::kUnknown; }  // Call at the start if an old run may go on.
   bool HasTurn() const { return turn_ == Turn::kOwn; }
   bool FollowsOldRun() const { return turn_ == Turn::kOldRun; }
   absl::Duration TimeAsFollower() const {
@@ -58,7 +57,7 @@ class Handover {
 
   links::LinkRun* const run_;
   links::CommandChannel commands_;
-  Turn turn_ = Turn::kOwn;
+  Turn turn_ = Turn::kUnknown;
   bool wants_lock_ = false;
   bool is_locked_ = false;
   std::optional<base::MonotonicTime> announced_at_;

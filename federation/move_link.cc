@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <string_view>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "base/text.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/migration.h"
 #include "links/link_runner.h"
@@ -47,9 +49,12 @@ bool NeedsConsumer(const queue::QueueConfig& config) {
   return CanDrop(config) && !config.single_active_consumer;
 }
 
-bool MayOverlap(const QueueLinkData& link) {
-  return CanDrop(link.queue->config) ||
-         (link.upstream.move == cluster::Move::kIn && link.queue->auto_delete);
+bool ExpiresSoon(std::string_view encoded_properties) {
+  const auto properties = amqp::PropertiesView::Parse(encoded_properties);
+  uint64_t ms = 0;
+  return properties.ok() && properties->expiration() &&
+         absl::SimpleAtoi(base::Text(*properties->expiration()), &ms) &&
+         ms < kHandoverSecondsMax * 1000;
 }
 
 }  // namespace
@@ -67,7 +72,6 @@ void MoveLink::Begin(links::LinkRun* run) {
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
   handover_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
-  if (MayOverlap(*data_)) handover_->AwaitTurn();
   room_commands_.emplace(run, links::End::kDestination);
   remote_queue_.emplace(run, &*remote_, data_);
   remote_queue_->Find([this](bool exists) {
@@ -161,6 +165,7 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
                            amqp::client::Message* message) {
     Prepare(delivery, message);
+    has_brief_message_ = has_brief_message_ || ExpiresSoon(delivery.properties);
     room_.OnPublished(delivery.body.size());
     return true;
   };
@@ -335,8 +340,7 @@ bool MoveLink::OnSuccessor(links::Successor successor) {
   may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
                          !next->upstream.drains && !upstream().drains;
   const bool may_start = may_have_publishers_ && !handover_->IsLocking();
-  can_be_followed_ =
-      may_have_publishers_ && !next->upstream.is_paused && successor.has_node && MayOverlap(*next);
+  can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
   if (awaits_successor_) return may_start && handover_->has_looked();
   return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
 }
@@ -364,7 +368,8 @@ void MoveLink::MeasureTraffic() {
   const bool is_active =
       config.single_active_consumer ? room_.accepted() > 0 && is_pulling_ : is_pulling_;
   const bool expires =
-      is_active && config.message_ttl.value_or(UINT64_MAX) < kHandoverSecondsMax * queue::kSecond;
+      std::exchange(has_brief_message_, false) ||
+      (is_active && config.message_ttl.value_or(UINT64_MAX) < kHandoverSecondsMax * queue::kSecond);
   if ((overflows || expires) && !upstream().drains)
     needs_successor_until_ = now.at + absl::Seconds(kHandoverSecondsMax);
   if (now.at - traffic_.at >= absl::Seconds(1)) traffic_ = now;

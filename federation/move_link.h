@@ -122,6 +122,7 @@ class MoveLink final : public links::LinkLogic {
     uint64_t messages = 0;
     uint64_t bytes = 0;
   } traffic_;
+  bool has_brief_message_ = false;  // One with a short expiration, since the last OnWake().
   base::MonotonicTime needs_successor_until_;
   bool can_be_followed_ = false;
   bool awaits_successor_ = false;

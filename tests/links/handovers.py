@@ -37,7 +37,7 @@ class RabbitMqTest(MoveTest):
         while not stops.wait(0.02):
             for name in NAMES:
                 for number in range(count, count + 4):
-                    client.publish("", name, b"%d" % number)
+                    client.publish("", name, b"%d" % number, **PROPERTIES.get(name, {}))
             count += 4
         for name in NAMES:
             client.publish("", name, b"")
