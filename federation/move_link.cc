@@ -570,6 +570,8 @@ bool MoveLink::LookForLocalConsumers() {
 // Otherwise a consumer of the source would overtake them.
 void MoveLink::NoteConsumers(const absl::StatusOr<amqp::client::Reply>& destination) {
   if (!destination.ok()) return;
+  // A consumer of the source may have come just before this one, and is then the active one.
+  if (hold_ && !needs_place_ && destination->consumers > 0) hold_->ForgetUnused();
   needs_place_ = destination->consumers > 0 || (needs_place_ && destination->messages > 0);
 }
 

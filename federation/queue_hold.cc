@@ -44,6 +44,12 @@ void QueueHold::Tick() {
   if (has_asked) next_look_ = run_->Now() + kLookInterval;
 }
 
+void QueueHold::ForgetUnused() {
+  is_unused_ = false;
+  answered_look_ = ++looks_;
+  LookSoon();
+}
+
 bool QueueHold::Look(base::Callback<void(const Count&)> counted) {
   links::CommandChannel& commands = commands_.is_busy() ? spare_commands_ : commands_;
   if (!commands_.is_busy()) {

@@ -35,6 +35,7 @@ class QueueHold {
 
   void Tick();  // Call at least once a second.
   void LookSoon() { next_look_ = {}; }
+  void ForgetUnused();  // is_unused() is false until a new look has its answer.
   // Returns false until the queue is held, is known to need no hold, or Problem() has a text.
   bool IsSettled() const { return is_settled_ || !Problem().empty(); }
   bool is_last() const { return is_last_; }

@@ -1,5 +1,7 @@
 """Consumers that move while their queue needs more than a link: a transient queue, or a single active consumer."""
 
+import time
+
 from tests.harness import runner
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
@@ -140,6 +142,22 @@ class RabbitMqTest(SingleActiveCase):
         self.api("POST", "definitions", {"queues": [queue("brief", auto_delete=True, single_active_consumer=True)]})
         self.check_direction("start", self.old, self.new)
         self.check_one_consumer_is_active("brief", self.old, self.new)
+
+    def test_a_link_does_not_poll_past_a_consumer_that_has_just_become_active(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
+        self.await_api()
+        self.new = self.start_node("new")
+        names, standbys = [f"q{number}" for number in range(12)], {}
+        self.api("POST", "definitions", {"queues": [queue(name, auto_delete=True, single_active_consumer=True) for name in names]})
+        self.migrate("start")
+        self.await_links_of(*names)
+        for name in names:
+            self.consume(self.old, name, prefetch=1)
+            standbys[name] = self.consume(self.new, name)
+            self.fill(self.old, name, [b"1", b"2"])
+            time.sleep(0.13)  # Each link is at another point between two of its looks.
+        time.sleep(2)
+        self.assertEqual([name for name in names if standbys[name].next(0.05)], [])
 
 
 if __name__ == "__main__":
