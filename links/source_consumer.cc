@@ -158,6 +158,8 @@ void SourceConsumer::SetPrefetch(uint16_t prefetch) {
 }
 
 void SourceConsumer::Tick() {
+  // A slow destination can delay the end of the consumer for longer than the source's timeout.
+  if (EndsQuietly() && !is_changing_) Acknowledge();
   const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
   is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty();
 }

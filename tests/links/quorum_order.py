@@ -1,6 +1,7 @@
 """The order of messages from RabbitMQ's quorum queues without a delivery limit, which put returned ones at their end."""
 
 import contextlib
+import time
 import unittest
 
 from tests.harness import rabbitmq, runner
@@ -56,6 +57,17 @@ class RabbitMqTest(MoveTest):
         # So the link holds many messages that wait for room.
         self.new.ctl("set_policy", "short", "^q$", '{"max-length": 200, "overflow": "reject-publish"}')
         self.check_order(restart, single_active_consumer=True)
+
+    def test_a_link_that_waits_for_room_acknowledges_what_has_moved(self):
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum")]})
+        self.fill(self.old, "q", [b""] * 900)
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 50, "overflow": "reject-publish"}')
+        self.migrate("start", "--accept-differences")
+        client = self.consume(self.new, "q", prefetch=1)
+        for _ in range(300):
+            client.say("basic.ack", {"delivery-tag": self.receive(client).fields["delivery-tag"]})
+            time.sleep(0.01)  # So the queue here is never empty.
+        await_that(lambda: self.api("GET", "queues/%2F/q").get("messages") in range(500, 601), "RabbitMQ has only the rest")
 
 
 class Version3RabbitMqTest(RabbitMqTest):
