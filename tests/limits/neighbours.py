@@ -117,21 +117,17 @@ class NeighboursTest(unittest.TestCase):
         await_that(lambda: self.used_memory() > 1_000_000, "the letters are charged")
 
     def test_channels_cannot_keep_deleted_queues_without_limit(self):
-        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 32000000}')
+        # Far beyond its quota, a connection is closed if a large frame arrives in parts. So the quota falls later.
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 100000000}')
         declarer, publishers = self.node.client(), [self.node.client() for _ in range(20)]
-        large = {"queue": "q", "arguments": {"padding": Value("S", "x" * 100_000)}}
-
-        def refusal():
-            return declarer.ask("queue.declare", large).fields.get("reply-text")
         for publisher in publishers * 20:
-            if why := refusal():
-                break
+            declarer.ask("queue.declare", {"queue": "q", "arguments": {"padding": Value("S", "x" * 100_000)}})
             publisher.publish("", "q", b"")
             publisher.ask("basic.qos", {})
             declarer.ask("queue.delete", {"queue": "q"})
-        else:
-            await_that(lambda: self.used_memory() > 36_000_000, "the records are charged")
-            why = refusal()
+        await_that(lambda: self.used_memory() > 36_000_000, "the records are charged")
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 32000000}')
+        why = await_that(lambda: declarer.ask("queue.declare", {"queue": ""}).fields.get("reply-text"), "a refusal")
         self.assertIn("max-memory-bytes", why)
 
     def test_a_backlog_that_dies_at_once_is_not_read_at_once(self):
