@@ -10,6 +10,7 @@ warren_library(
     link_json.cc
     move_ledger.cc
     move_link.cc
+    move_stop.cc
     path_header.cc
     provider.cc
     queue_hold.cc

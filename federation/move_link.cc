@@ -24,20 +24,15 @@ constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
 // cluster.
 constexpr absl::Duration kSharedLookInterval = absl::Milliseconds(4);
 constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
-// A link that stops relies on a count of the source's messages for so long.
-constexpr absl::Duration kCountAgeMax = absl::Seconds(1);
-// It waits so long for a cluster that does not tell whether its queue still exists, and for the
-// return of a deleted queue.
-constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
+constexpr absl::Duration kBacklogAgeMax = absl::Seconds(1);
 // A message is acknowledged only when the destination has it on disk, so the rate is at most the
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
 // messages would be taken from the other consumers of the source.
 constexpr uint16_t kDrainPrefetch = 16'000;
 // A queue needs no overlap of its links if it can do without them for so long.
 constexpr int kHandoverSecondsMax = 60;
-// How long an old run waits for its lock or its next confirm, and for a successor.
-constexpr absl::Duration kOldRunStallMax = absl::Seconds(10);
-constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
+// The hold of an old run ends within this time after its lock.
+constexpr absl::Duration kOldHoldMax = absl::Seconds(10);
 
 bool CanDrop(const queue::QueueConfig& config) {
   return config.max_length || config.max_length_bytes || config.message_ttl;
@@ -184,19 +179,24 @@ void MoveLink::OnWake() {
   const base::MonotonicTime now = run_->Now();
   if (std::exchange(has_moved_, false)) {
     busy_until_ = now + kIdleLookInterval;
-    successor_pause_ = kBusyLookInterval;
+    if (stop_) stop_->OnMoved();
   }
   tally_->Refresh(now);
   handover_->Tick();
   transfer_->SetSharing(!handover_->HasTurn());
   FollowLimits();
-  if (stopping_since_) {
+  if (stop_) {
     MeasureRoom();
-    return awaits_successor_ ? AwaitSuccessor() : TakeRest();
+    return stop_->OnWake();
   }
   MeasureTraffic();
-  if (handover_->FollowsOldRun()) busy_until_ = old_hold_until_ = now + kIdleLookInterval;
-  if (hold_ && now < old_hold_until_ && handover_->HasTurn()) hold_->LookSoon();
+  if (handover_->FollowsOldRun()) {
+    followed_at_ = now;
+    busy_until_ = now + kIdleLookInterval;
+  }
+  const absl::Duration since_old_run =
+      followed_at_ ? now - *followed_at_ : absl::InfiniteDuration();
+  if (hold_ && since_old_run < kIdleLookInterval && handover_->HasTurn()) hold_->LookSoon();
   if (hold_) hold_->Tick();
   if (!remote_->is_busy()) remote_queue_->Bind(data_, [] {});
   const bool is_recorded = tally_->is_recorded();
@@ -215,8 +215,7 @@ void MoveLink::OnWake() {
   MeasureRoom();
   transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
                                            : upstream().prefetch);
-  const bool replaces_hold = MustTakeRest() && old_hold_until_ != base::MonotonicTime() &&
-                             now < old_hold_until_ + kOldRunStallMax;
+  const bool replaces_hold = MustTakeRest() && since_old_run < kOldHoldMax;
   transfer_->SetQueueKept(((hold_ && hold_->is_last()) || replaces_hold) &&
                           NeedsConsumer(data_->queue->config));
   transfer_->SetWanted(ShouldSubscribe());
@@ -229,7 +228,7 @@ void MoveLink::OnWake() {
 // A link that must empty its source lets the destination drop. `finish` compares the limits first.
 void MoveLink::FollowLimits() {
   destination_config_ = data_->queue->config;
-  const bool must_empty = upstream().drains || (stopping_since_ && MustTakeRest());
+  const bool must_empty = upstream().drains || (stop_ && MustTakeRest());
   if (!is_inbound() && !must_empty) tally_->UseCopiedLimits(run_->Now(), &destination_config_);
   if (must_empty && destination_config_.overflow == queue::Overflow::kDropHead)
     destination_config_.max_length = destination_config_.max_length_bytes = std::nullopt;
@@ -243,7 +242,8 @@ bool MoveLink::MeasureBacklog() {
     backlog_ = 0;
     return true;
   }
-  const bool is_known = backlog_measured_at_ && run_->Now() - *backlog_measured_at_ < kCountAgeMax;
+  const bool is_known =
+      backlog_measured_at_ && run_->Now() - *backlog_measured_at_ < kBacklogAgeMax;
   if (is_known || source_commands().is_busy()) return is_known;
   source_commands().FindQueue(source_queue(), [this](const auto& queue) {
     // The consumer reports a missing queue.
@@ -315,43 +315,26 @@ void MoveLink::PreventExpiry() {
   });
 }
 
-// RabbitMQ deletes the queue with a hold that is its last consumer. So a link that is paused,
-// reversed, deleted or handed to another node goes on until the queue is empty, or has another
-// consumer, such as the hold of the link's successor. Only the end of the queue here makes it give
-// up, because the messages would have ended with it.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
-  const bool is_busy = run_->Now() < needs_successor_until_;
-  keeps_taking_ = is_busy && MustTakeRest() && hold_->is_last() && !transfer_->source().Polls();
-  awaits_successor_ = MustTakeRest() ? !hold_->is_last() || keeps_taking_ : is_busy;
-  if (!MustTakeRest() && !awaits_successor_) return done();
-  may_stop_ = std::move(done);
-  stopping_since_ = run_->Now();
-  handover_->Lock();
-  handover_->Tick();
-  can_be_followed_ = true;  // Until the first OnSuccessor().
-  awaits_successor_ ? AwaitSuccessor() : EndWaitForSuccessor();
+  const bool could_drop = run_->Now() < needs_successor_until_;
+  if (!MustTakeRest() && !could_drop) return done();
+  stop_.emplace(MoveStop::Link{.run = run_,
+                               .data = &data_,
+                               .source_queue = source_queue(),
+                               .transfer = transfer_.get(),
+                               .handover = &*handover_,
+                               .hold = hold_ ? &*hold_ : nullptr,
+                               .tally = tally_.get(),
+                               .source_commands = &source_commands(),
+                               .local_commands = &*local_,
+                               .has_demand = [this] { return LookForDemand() && !leaves_backlog_; },
+                               .has_lost_destination = [this] { return is_destination_lost_; }},
+                std::move(done));
+  stop_->Begin(could_drop);
 }
 
-// Even an empty queue must stay while its consumer is here: its bindings end with it, and its
-// publishers would not notice. `finish` drains only when RabbitMQ has no clients. A reversed link
-// would take the hold for a consumer and move messages in a circle, so `back` refuses instead.
 bool MoveLink::OnSuccessor(links::Successor successor) {
-  const auto* const next = dynamic_cast<const QueueLinkData*>(successor.data);
-  may_have_publishers_ = next != nullptr && next->upstream.move == upstream().move &&
-                         !next->upstream.drains && !upstream().drains;
-  const bool may_start = may_have_publishers_ && !handover_->IsLocking();
-  can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
-  if (awaits_successor_) return may_start && handover_->has_looked();
-  return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
-}
-
-bool MoveLink::ExpectsSuccessor() const {
-  return can_be_followed_ && run_->Now() < *stopping_since_ + kSuccessorWaitMax;
-}
-
-// Its consumer may be reconnecting.
-bool MoveLink::MustKeepEmptyQueue() const {
-  return ExpectsSuccessor() || (may_have_publishers_ && is_consumed_here_ != false);
+  return stop_ && stop_->OnSuccessor(successor);
 }
 
 // Notes whether the source would drop messages while no node runs the link.
@@ -398,139 +381,9 @@ bool MoveLink::ShouldSubscribe() {
   return std::exchange(has_seen_empty_source_, false);
 }
 
-bool MoveLink::HasMovedAllTaken() const {
-  const links::SourceConsumer& source = transfer_->source();
-  return !source.is_consuming() && !source.is_changing() && source.IsIdle();
-}
-
-// Such a link goes on until its successor is ready. It then forwards the messages that it
-// has taken, because the source would return them behind those that the successor has.
-void MoveLink::AwaitSuccessor() {
-  if (may_stop_ == nullptr) return;
-  const base::MonotonicTime now = run_->Now();
-  if (hold_) hold_->Tick();
-  // Without the lock, a successor does not wait, and does not announce itself.
-  const bool lacks_lock = !handover_->is_locked() && now > *stopping_since_ + kOldRunStallMax;
-  const bool is_useless = is_destination_lost_ && !MustTakeRest();
-  if (!cancelled_at_ &&
-      (handover_->HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless))
-    cancelled_at_ = now;
-  transfer_->SetWanted(!cancelled_at_ && (keeps_taking_ || (LookForDemand() && !leaves_backlog_)));
-  const bool is_done =
-      cancelled_at_ && (HasMovedAllTaken() || !may_have_publishers_ || is_destination_lost_ ||
-                        now > std::max(*cancelled_at_, busy_until_) + kOldRunStallMax);
-  if (is_done || (hold_ && hold_->is_last() && !keeps_taking_)) return EndWaitForSuccessor();
-  if (cancelled_at_) return run_->WakeAt(now + kBusyLookInterval);
-  run_->WakeAt(now + successor_pause_);
-  successor_pause_ = std::clamp(4 * successor_pause_, kBusyLookInterval, kIdleLookInterval);
-  LookForSuccessor();
-}
-
-// A quorum queue of RabbitMQ does not count the consumers that wait to become active.
-void MoveLink::LookForSuccessor() {
-  if (source_commands().is_busy() || transfer_->source().is_changing()) return;
-  const bool consumes = transfer_->source().is_consuming();
-  source_commands().FindQueue(source_queue(), [this, consumes](const auto& queue) {
-    if (transfer_->source().is_changing() || transfer_->source().is_consuming() != consumes) return;
-    const uint32_t others =
-        queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
-    if (!queue.ok() && !cancelled_at_) cancelled_at_ = run_->Now();
-    handover_->LookForSuccessor(
-        others, data_->queue->config.single_active_consumer || (queue.ok() && queue->messages > 0));
-  });
-}
-
-void MoveLink::EndWaitForSuccessor() {
-  awaits_successor_ = false;
-  if (!MustTakeRest()) return std::exchange(may_stop_, nullptr)();
-  if (handover_->HasSuccessor())
-    release_at_ = run_->Now();  // The successor's hold keeps the queue.
-  transfer_->SetQueueKept(false);
-  TakeRest();
-}
-
-void MoveLink::TakeRest() {
-  if (may_stop_ == nullptr) return;
-  const base::MonotonicTime now = run_->Now();
-  const links::SourceConsumer& source = transfer_->source();
-  const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
-  const bool has_moved_all = has_all && source.IsIdle();
-  const bool is_empty = has_moved_all && now - counted_at_ <= kCountAgeMax;
-  const bool is_safe = !hold_->can_delete() || (is_empty && !MustKeepEmptyQueue());
-  const bool has_waited = now - *stopping_since_ > kLocalLookTimeout;
-  // A consumer that reconnects declares a deleted queue again.
-  if (ExpectsSuccessor()) expected_at_ = now;
-  const bool is_gone = has_waited && now - expected_at_ > kLocalLookTimeout;
-  if (has_ended_here_ ? is_gone || !hold_->can_delete()
-                      : is_safe && (!local_->is_busy() || has_waited)) {
-    // A temporary queue of an application.
-    if (is_safe && has_ended_here_) tally_->ForgetDeclaration();
-    return std::exchange(may_stop_, nullptr)();
-  }
-  if (has_moved_all && !is_safe) taken_at_end_.reset();  // More may have arrived.
-  const bool has_others = release_at_.has_value();
-  if (has_others && HasMovedAllTaken()) handover_->Unlock();
-  if (handover_->FollowsOldRun()) handover_->Announce();
-  transfer_->SetWanted(handover_->HasTurn() && !is_safe && !has_others && taken_at_end_ &&
-                       !has_all);
-  run_->WakeAt(now + kBusyLookInterval);
-  if (hold_->can_delete()) CountRest();
-}
-
-// The other consumer can be the hold of a run that stops too. The earlier run has waited for it,
-// and leaves first. The later one sees it from the start, so it waits longer, and is then alone.
-bool MoveLink::ShouldRelease(bool has_others) {
-  constexpr absl::Duration kWait = absl::Seconds(1);
-  const base::MonotonicTime now = run_->Now();
-  if (!has_others) {
-    if (release_at_) handover_->Lock();
-    was_alone_ = true;
-    release_at_.reset();
-  } else if (!release_at_) {
-    // With a single active consumer, the next run takes nothing until it is alone.
-    const bool hurries = was_alone_ && data_->queue->config.single_active_consumer;
-    release_at_ = now + (hurries ? kWait / 10 : was_alone_ ? kWait : 2 * kWait);
-  }
-  return release_at_ && now >= *release_at_;
-}
-
-void MoveLink::CountRest() {
-  if (!local_->is_busy() && run_->Now() >= next_local_look_) {
-    next_local_look_ = run_->Now() + kRenewalInterval;
-    local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-      // A queue whose node is down is not found either.
-      has_ended_here_ = absl::IsNotFound(queue.status()) && !data_->has_namesake(*data_->queue);
-      if (queue.ok() || has_ended_here_) is_consumed_here_ = queue.ok() && queue->consumers > 0;
-    });
-  }
-  hold_->Tick();
-  hold_->Look([this](const QueueHold::Count& count) {
-    if (ShouldRelease(count.has_others)) return hold_->Release();
-    if (count.has_others) return;  // The messages stay for that consumer.
-    if (taken_at_end_ && count.messages > 0) return;
-    // The answers to basic.get that are on their way are in neither count.
-    const links::SourceConsumer& source = transfer_->source();
-    taken_at_end_ =
-        count.messages == 0 ? 0 : source.taken() + source.options().prefetch + count.messages;
-    counted_at_ = run_->Now();
-  });
-}
-
 boost::json::object MoveLink::Describe() const {
-  if (may_stop_ != nullptr && (awaits_successor_ || (ExpectsSuccessor() && HasMovedAllTaken()))) {
-    return {
-        {"is_pulling", true},
-        {links::kWhyLingering, absl::StrCat("waits for the next link, because the queue '",
-                                            source_queue(), "' could lose messages meanwhile")}};
-  }
-  if (may_stop_ == nullptr || !MustTakeRest()) return {{"is_pulling", is_pulling_}};
-  const std::string why = absl::StrCat(
-      "has not stopped yet, because RabbitMQ would delete the auto-delete queue '", source_queue(),
-      MustKeepEmptyQueue() && is_consumed_here_ == true
-          ? "', which has a consumer here. It ends when another link or a consumer there keeps the "
-            "queue"
-          : "' with its messages. If they do not move, make room here, start a consumer there, or "
-            "delete the queue there");
+  const std::string why = stop_ ? stop_->WhyLingering() : "";
+  if (why.empty()) return {{"is_pulling", is_pulling_}};
   return {{"is_pulling", true}, {links::kWhyLingering, why}};
 }
 

@@ -11,6 +11,7 @@
 #include "federation/destination_room.h"
 #include "federation/handover.h"
 #include "federation/link_data.h"
+#include "federation/move_stop.h"
 #include "federation/queue_hold.h"
 #include "federation/remote_queue.h"
 #include "links/command_channel.h"
@@ -56,21 +57,12 @@ class MoveLink final : public links::LinkLogic {
   void OpenSource();
   void StartTransfer(std::shared_ptr<amqp::client::Channel> channel);
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
-  void TakeRest();
-  bool ShouldRelease(bool has_others);
-  void CountRest();
-  bool ExpectsSuccessor() const;
-  bool MustKeepEmptyQueue() const;
   void MeasureRoom();
   bool MeasureBacklog();
   bool WaitsForRoom() const;
   void FollowLimits();
   void MeasureTraffic();
   bool ShouldSubscribe();
-  void AwaitSuccessor();
-  void LookForSuccessor();
-  void EndWaitForSuccessor();
-  bool HasMovedAllTaken() const;
   bool MustTakeRest() const { return hold_ && hold_->can_delete(); }
   links::CommandChannel& source_commands() { return is_inbound() ? *remote_ : *local_; }
   void PreventExpiry();
@@ -86,8 +78,8 @@ class MoveLink final : public links::LinkLogic {
   std::optional<RemoteQueue> remote_queue_;
   std::shared_ptr<MoveTally> tally_;
   std::optional<Handover> handover_;
-  bool has_seen_empty_source_ = false;  // While an old run goes on.
-  base::MonotonicTime old_hold_until_;  // The source may count the hold of an old run.
+  bool has_seen_empty_source_ = false;              // While an old run goes on.
+  std::optional<base::MonotonicTime> followed_at_;  // When an old run last had the lock.
   std::optional<QueueHold> hold_;
   bool holds_by_consuming_ = false;
   std::unique_ptr<links::Transfer> transfer_;
@@ -116,7 +108,7 @@ class MoveLink final : public links::LinkLogic {
   base::MonotonicTime busy_until_;
   std::string properties_;  // Of the message that is being forwarded, if they were changed.
 
-  // See AwaitSuccessor().
+  // See MeasureTraffic().
   struct Traffic {  // The totals at the beginning of an interval.
     base::MonotonicTime at{};
     uint64_t messages = 0;
@@ -124,25 +116,9 @@ class MoveLink final : public links::LinkLogic {
   } traffic_;
   bool has_brief_message_ = false;  // One with a short expiration, since the last OnWake().
   base::MonotonicTime needs_successor_until_;
-  bool can_be_followed_ = false;
-  bool awaits_successor_ = false;
-  bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
-  std::optional<base::MonotonicTime> cancelled_at_;
-  absl::Duration successor_pause_;  // Between two looks. It grows while no message moves.
-  bool is_destination_lost_ = false;
 
-  // See BeforeStop().
-  base::Callback<void()> may_stop_;
-  std::optional<base::MonotonicTime> stopping_since_;
-  base::MonotonicTime expected_at_;  // When ExpectsSuccessor() was last true.
-  base::MonotonicTime next_local_look_;
-  bool has_ended_here_ = false;           // The queue of this cluster was deleted.
-  std::optional<uint64_t> taken_at_end_;  // When it has taken the messages that it has counted.
-  base::MonotonicTime counted_at_;
-  bool may_have_publishers_ = false;  // At the source, during a migration that goes on.
-  std::optional<bool> is_consumed_here_;
-  bool was_alone_ = false;  // As a consumer of the source.
-  std::optional<base::MonotonicTime> release_at_;
+  bool is_destination_lost_ = false;
+  std::optional<MoveStop> stop_;
 };
 
 }  // namespace warren::federation

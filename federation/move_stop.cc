@@ -1,0 +1,211 @@
+#include "federation/move_stop.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace warren::federation {
+namespace {
+
+// How often the link looks at the source: while messages move, and otherwise.
+constexpr absl::Duration kLookPauseMin = absl::Milliseconds(20);
+constexpr absl::Duration kLookPauseMax = absl::Milliseconds(500);
+// How long the link waits for its lock or its next confirm, and for a successor.
+constexpr absl::Duration kStallMax = absl::Seconds(10);
+constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
+// It relies on a count of the source's messages for so long.
+constexpr absl::Duration kRestCountAgeMax = absl::Seconds(1);
+constexpr absl::Duration kLocalLookPause = absl::Seconds(1);
+// It waits so long for a cluster that does not tell whether its queue still exists, and for the
+// return of a deleted queue.
+constexpr absl::Duration kLocalLookTimeout = absl::Seconds(3);
+
+}  // namespace
+
+MoveStop::MoveStop(Link link, base::Callback<void()> done)
+    : link_(std::move(link)),
+      run_(link_.run),
+      begun_at_(run_->Now()),
+      done_(std::move(done)),
+      look_pause_(kLookPauseMin) {}
+
+void MoveStop::Begin(bool could_drop) {
+  const bool is_last = MustTakeRest() && link_.hold->is_last();
+  keeps_taking_ = could_drop && is_last && !source().Polls();
+  awaits_successor_ = MustTakeRest() ? !is_last || keeps_taking_ : could_drop;
+  link_.handover->Lock();
+  link_.handover->Tick();
+  awaits_successor_ ? AwaitSuccessor() : EndWaitForSuccessor();
+}
+
+void MoveStop::OnWake() {
+  if (done_ != nullptr) awaits_successor_ ? AwaitSuccessor() : TakeRest();
+}
+
+void MoveStop::OnMoved() {
+  moved_at_ = run_->Now();
+  look_pause_ = kLookPauseMin;
+}
+
+// Even an empty queue must stay while its consumer is here: its bindings end with it, and its
+// publishers would not notice. `finish` drains only when RabbitMQ has no clients. A reversed link
+// would take the hold for a consumer and move messages in a circle, so `back` refuses instead.
+bool MoveStop::OnSuccessor(links::Successor successor) {
+  const auto* const next = dynamic_cast<const QueueLinkData*>(successor.data);
+  const Upstream& upstream = data().upstream;
+  may_have_publishers_ = next != nullptr && next->upstream.move == upstream.move &&
+                         !next->upstream.drains && !upstream.drains;
+  const bool may_start = may_have_publishers_ && !link_.handover->IsLocking();
+  can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
+  if (awaits_successor_) return may_start && link_.handover->has_looked();
+  return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
+}
+
+std::string MoveStop::WhyLingering() const {
+  if (done_ == nullptr) return "";
+  if (awaits_successor_ || (ExpectsSuccessor() && HasMovedAllTaken())) {
+    return absl::StrCat("waits for the next link, because the queue '", link_.source_queue,
+                        "' could lose messages meanwhile");
+  }
+  if (!MustTakeRest()) return "";
+  return absl::StrCat(
+      "has not stopped yet, because RabbitMQ would delete the auto-delete queue '",
+      link_.source_queue,
+      MustKeepEmptyQueue() && is_consumed_here_ == true
+          ? "', which has a consumer here. It ends when another link or a consumer there keeps the "
+            "queue"
+          : "' with its messages. If they do not move, make room here, start a consumer there, or "
+            "delete the queue there");
+}
+
+// ---- Waiting for the successor ------------------------------------------------------------------
+
+bool MoveStop::ExpectsSuccessor() const {
+  return can_be_followed_ && run_->Now() < begun_at_ + kSuccessorWaitMax;
+}
+
+bool MoveStop::HasMovedAllTaken() const {
+  return !source().is_consuming() && !source().is_changing() && source().IsIdle();
+}
+
+// The source would return the messages of this run behind those that the successor has.
+void MoveStop::AwaitSuccessor() {
+  const base::MonotonicTime now = run_->Now();
+  Handover& handover = *link_.handover;
+  if (link_.hold != nullptr) link_.hold->Tick();
+  // Without the lock, a successor does not wait, and does not announce itself.
+  const bool lacks_lock = !handover.is_locked() && now > begun_at_ + kStallMax;
+  const bool is_useless = link_.has_lost_destination() && !MustTakeRest();
+  const bool must_cancel =
+      handover.HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless;
+  if (!has_cancelled_) moved_at_ = now;
+  has_cancelled_ = has_cancelled_ || must_cancel;
+  link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
+  const bool is_done =
+      has_cancelled_ && (HasMovedAllTaken() || !may_have_publishers_ ||
+                         link_.has_lost_destination() || now > moved_at_ + kStallMax);
+  if (is_done || (link_.hold != nullptr && link_.hold->is_last() && !keeps_taking_))
+    return EndWaitForSuccessor();
+  if (has_cancelled_) return run_->WakeAt(now + kLookPauseMin);
+  run_->WakeAt(now + look_pause_);
+  look_pause_ = std::min(4 * look_pause_, kLookPauseMax);
+  LookForSuccessor();
+}
+
+// A quorum queue of RabbitMQ does not count the consumers that wait to become active.
+void MoveStop::LookForSuccessor() {
+  if (link_.source_commands->is_busy() || source().is_changing()) return;
+  const bool consumes = source().is_consuming();
+  link_.source_commands->FindQueue(link_.source_queue, [this, consumes](const auto& queue) {
+    if (source().is_changing() || source().is_consuming() != consumes) return;
+    const uint32_t others =
+        queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
+    if (!queue.ok()) has_cancelled_ = true;
+    link_.handover->LookForSuccessor(
+        others, data().queue->config.single_active_consumer || (queue.ok() && queue->messages > 0));
+  });
+}
+
+void MoveStop::EndWaitForSuccessor() {
+  awaits_successor_ = false;
+  if (!MustTakeRest()) return std::exchange(done_, nullptr)();
+  // The successor's hold keeps the queue.
+  if (link_.handover->HasSuccessor()) release_at_ = run_->Now();
+  link_.transfer->SetQueueKept(false);
+  TakeRest();
+}
+
+// ---- Taking the rest ----------------------------------------------------------------------------
+
+// Its consumer may be reconnecting.
+bool MoveStop::MustKeepEmptyQueue() const {
+  return ExpectsSuccessor() || (may_have_publishers_ && is_consumed_here_ != false);
+}
+
+void MoveStop::TakeRest() {
+  const base::MonotonicTime now = run_->Now();
+  Handover& handover = *link_.handover;
+  const bool has_all = taken_at_end_ && source().taken() >= *taken_at_end_;
+  const bool has_moved_all = has_all && source().IsIdle();
+  const bool is_empty = has_moved_all && now - counted_at_ <= kRestCountAgeMax;
+  const bool is_safe = !MustTakeRest() || (is_empty && !MustKeepEmptyQueue());
+  const bool has_waited = now - begun_at_ > kLocalLookTimeout;
+  // A consumer that reconnects declares a deleted queue again.
+  if (ExpectsSuccessor()) expected_at_ = now;
+  const bool is_gone = has_waited && now - expected_at_ > kLocalLookTimeout;
+  if (has_ended_here_ ? is_gone || !MustTakeRest()
+                      : is_safe && (!link_.local_commands->is_busy() || has_waited)) {
+    // A temporary queue of an application.
+    if (is_safe && has_ended_here_) link_.tally->ForgetDeclaration();
+    return std::exchange(done_, nullptr)();
+  }
+  if (has_moved_all && !is_safe) taken_at_end_.reset();  // More may have arrived.
+  const bool has_others = release_at_.has_value();
+  if (has_others && HasMovedAllTaken()) handover.Unlock();
+  if (handover.FollowsOldRun()) handover.Announce();
+  link_.transfer->SetWanted(handover.HasTurn() && !is_safe && !has_others && taken_at_end_ &&
+                            !has_all);
+  run_->WakeAt(now + kLookPauseMin);
+  if (MustTakeRest()) CountRest();
+}
+
+// The other consumer can be the hold of a run that stops too. The earlier run has waited for it,
+// and leaves first. The later one sees it from the start, so it waits longer, and is then alone.
+bool MoveStop::ShouldRelease(bool has_others) {
+  constexpr absl::Duration kWait = absl::Seconds(1);
+  const base::MonotonicTime now = run_->Now();
+  if (!has_others) {
+    if (release_at_) link_.handover->Lock();
+    was_alone_ = true;
+    release_at_.reset();
+  } else if (!release_at_) {
+    // With a single active consumer, the next run takes nothing until it is alone.
+    const bool hurries = was_alone_ && data().queue->config.single_active_consumer;
+    release_at_ = now + (hurries ? kWait / 10 : was_alone_ ? kWait : 2 * kWait);
+  }
+  return release_at_ && now >= *release_at_;
+}
+
+void MoveStop::CountRest() {
+  if (!link_.local_commands->is_busy() && run_->Now() >= next_local_look_) {
+    next_local_look_ = run_->Now() + kLocalLookPause;
+    link_.local_commands->FindQueue(data().object, [this](const auto& queue) {
+      // A queue whose node is down is not found either.
+      has_ended_here_ = absl::IsNotFound(queue.status()) && !data().has_namesake(*data().queue);
+      if (queue.ok() || has_ended_here_) is_consumed_here_ = queue.ok() && queue->consumers > 0;
+    });
+  }
+  link_.hold->Tick();
+  link_.hold->Look([this](const QueueHold::Count& count) {
+    if (ShouldRelease(count.has_others)) return link_.hold->Release();
+    if (count.has_others) return;  // The messages stay for that consumer.
+    if (taken_at_end_ && count.messages > 0) return;
+    // The answers to basic.get that are on their way are in neither count.
+    taken_at_end_ =
+        count.messages == 0 ? 0 : source().taken() + source().options().prefetch + count.messages;
+    counted_at_ = run_->Now();
+  });
+}
+
+}  // namespace warren::federation
