@@ -13,8 +13,6 @@ namespace warren::federation {
 namespace {
 
 constexpr absl::Duration kLockPauseMax = absl::Milliseconds(200);
-// An old run without confirms ends sooner. After this time, its node hangs or is cut off.
-constexpr absl::Duration kOldRunMax = absl::Seconds(15);
 
 bool IsLockedByAnother(const absl::Status& status) {
   const std::optional<amqp::ReplyError> refusal = amqp::client::ReplyErrorOf(status);
@@ -38,10 +36,9 @@ amqp::client::QueueSpec Handover::QueueFor(const char* purpose) const {
 }
 
 void Handover::Tick() {
-  if (announced_at_ && run_->Now() > *announced_at_ + kOldRunMax) turn_ = Turn::kOwn;
   if (commands_.is_busy()) return;
   const auto go_on = [this](const auto&) { Tick(); };
-  if (has_sign_ != (announced_at_ && !HasTurn())) {
+  if (has_sign_ != (is_announced_ && !HasTurn())) {
     has_sign_ = !has_sign_;
     return has_sign_ ? commands_.DeclareQueue(QueueFor("next"), go_on)
                      : commands_.DeleteQueue(QueueFor("next").name, go_on);
@@ -75,18 +72,20 @@ void Handover::TryLock() {
 }
 
 void Handover::Announce() {
-  if (!announced_at_) announced_at_ = run_->Now();
+  is_announced_ = true;
   Tick();
 }
 
 // RabbitMQ logs each look as an error, so they are rare while nothing indicates a successor.
-void Handover::LookForSuccessor(uint32_t consumers, bool may_be_hidden) {
+void Handover::LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration patience) {
   const base::MonotonicTime now = run_->Now();
   if (!consumers_) looked_at_ = now;
   consumers_ = std::min(consumers, consumers_.value_or(consumers));
   grown_at_ = consumers > *consumers_ ? std::optional(grown_at_.value_or(now)) : std::nullopt;
-  // A run that has started before Lock() took effect announces nothing.
-  if (grown_at_ && now > *grown_at_ + 2 * kOldRunMax) has_successor_ = true;
+  // A run announces nothing if it has started before Lock() took effect, or if a limit refuses
+  // that.
+  if (grown_at_ && now > *grown_at_ + patience) has_successor_ = true;
+  if (has_successor_) return;
   absl::Duration pause = may_be_hidden ? kLockPauseMax : absl::Seconds(3);
   if (grown_at_) pause = std::min(pause, (now - *grown_at_) / 2);
   if (commands_.is_busy() || now < looked_at_ + pause) return;

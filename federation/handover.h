@@ -18,7 +18,8 @@ namespace warren::federation {
 //   new run      subscribes with a higher priority, Announce(), keeps its messages ... HasTurn()
 //
 // The announcement is a second exclusive queue.
-// If the other cluster refuses the lock, for example because of a limit, the runs do not wait.
+// If the other cluster refuses the lock, for example because of a limit, the new run does not wait.
+// So the old run must end at once.
 //
 // Threads: the links' thread. Must live until the connections are closed.
 class Handover {
@@ -37,10 +38,12 @@ class Handover {
   void Announce();  // Shows the old run that this one is ready.
 
   // Looks for an announcement, sooner if the source's other `consumers` have grown.
-  // `may_be_hidden`: a successor would not be among them.
-  void LookForSuccessor(uint32_t consumers, bool may_be_hidden);
+  // `may_be_hidden`: a successor would not be among them. After `patience`, a further consumer
+  // counts as a successor.
+  void LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration patience);
   bool has_looked() const { return consumers_.has_value(); }
   bool HasSuccessor() const { return has_successor_; }
+  bool HasSubscribedSuccessor() const { return has_successor_ && grown_at_; }
   void Lock() { wants_lock_ = true; }
   void Unlock() { wants_lock_ = false; }
   bool is_locked() const { return is_locked_; }
@@ -60,7 +63,7 @@ class Handover {
   Turn turn_ = Turn::kUnknown;
   bool wants_lock_ = false;
   bool is_locked_ = false;
-  std::optional<base::MonotonicTime> announced_at_;
+  bool is_announced_ = false;
   bool has_sign_ = false;
   bool has_successor_ = false;
   std::optional<uint32_t> consumers_;  // The least number so far.

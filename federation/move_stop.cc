@@ -58,12 +58,19 @@ bool MoveStop::OnSuccessor(links::Successor successor) {
                          !next->upstream.drains && !upstream.drains;
   const bool may_start = may_have_publishers_ && !link_.handover->IsLocking();
   can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
-  if (awaits_successor_) return may_start && link_.handover->has_looked();
+  if (awaits_successor_)
+    return may_start && link_.handover->is_locked() && link_.handover->has_looked();
   return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
 }
 
 std::string MoveStop::WhyLingering() const {
   if (done_ == nullptr) return "";
+  if (awaits_successor_ && has_cancelled_ && WaitsForRoomBeforeSuccessor()) {
+    return absl::StrCat(
+        "has not stopped yet, because its last messages must precede those of the "
+        "next link: make room in the queue '",
+        data().object, "'");
+  }
   if (awaits_successor_ || (ExpectsSuccessor() && HasMovedAllTaken())) {
     return absl::StrCat("waits for the next link, because the queue '", link_.source_queue,
                         "' could lose messages meanwhile");
@@ -95,22 +102,33 @@ void MoveStop::AwaitSuccessor() {
   Handover& handover = *link_.handover;
   if (link_.hold != nullptr) link_.hold->Tick();
   // Without the lock, a successor does not wait, and does not announce itself.
-  const bool lacks_lock = !handover.is_locked() && now > begun_at_ + kStallMax;
+  const bool lacks_lock =
+      !handover.is_locked() && (!handover.IsLocking() || now > begun_at_ + kStallMax);
   const bool is_useless = link_.has_lost_destination() && !MustTakeRest();
   const bool must_cancel =
       handover.HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless;
-  if (!has_cancelled_) moved_at_ = now;
-  has_cancelled_ = has_cancelled_ || must_cancel;
+  if (!has_cancelled_ || WaitsForRoomBeforeSuccessor()) moved_at_ = now;
+  if (must_cancel && !std::exchange(has_cancelled_, true)) look_pause_ = kLookPauseMin;
+  if (handover.HasSubscribedSuccessor()) link_.transfer->OnOvertaken();
   link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
   const bool is_done =
-      has_cancelled_ && (HasMovedAllTaken() || !may_have_publishers_ ||
+      has_cancelled_ && (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
                          link_.has_lost_destination() || now > moved_at_ + kStallMax);
   if (is_done || (link_.hold != nullptr && link_.hold->is_last() && !keeps_taking_))
     return EndWaitForSuccessor();
-  if (has_cancelled_) return run_->WakeAt(now + kLookPauseMin);
   run_->WakeAt(now + look_pause_);
   look_pause_ = std::min(4 * look_pause_, kLookPauseMax);
-  LookForSuccessor();
+  if (!has_cancelled_ || handover.HasSuccessor()) LookForSuccessor();
+}
+
+// The successor has newer messages, and could not move them either. Messages that the destination
+// has refused for their content have lost their place already.
+bool MoveStop::WaitsForRoomBeforeSuccessor() const {
+  if (!can_be_followed_ || !link_.handover->HasSubscribedSuccessor()) return false;
+  links::LinkStatus status;
+  link_.transfer->Describe(&status);
+  return status.held_messages > status.isolated_messages &&
+         (!link_.transfer->AwaitsAnswers() || run_->IsBlocked(links::End::kDestination));
 }
 
 // A quorum queue of RabbitMQ does not count the consumers that wait to become active.
@@ -122,8 +140,10 @@ void MoveStop::LookForSuccessor() {
     const uint32_t others =
         queue.ok() && queue->consumers > 0 ? queue->consumers - (consumes ? 1 : 0) : 0;
     if (!queue.ok()) has_cancelled_ = true;
+    // The successor's hold comes before it is ready. Any other consumer takes the messages.
     link_.handover->LookForSuccessor(
-        others, data().queue->config.single_active_consumer || (queue.ok() && queue->messages > 0));
+        others, data().queue->config.single_active_consumer || (queue.ok() && queue->messages > 0),
+        absl::Seconds(link_.hold != nullptr ? 30 : 1));
   });
 }
 

@@ -57,6 +57,7 @@ class MoveStop {
   bool ExpectsSuccessor() const;
   bool HasMovedAllTaken() const;
   void AwaitSuccessor();
+  bool WaitsForRoomBeforeSuccessor() const;
   void LookForSuccessor();
   void EndWaitForSuccessor();
   bool MustKeepEmptyQueue() const;

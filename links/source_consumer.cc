@@ -132,7 +132,8 @@ bool SourceConsumer::MustEnd(Demand demand) const {
 
 // Each message that arrives after the look returns once, which counts for its delivery limit.
 void SourceConsumer::EndConsumer() {
-  if (!EndsQuietly() || taken_ >= granted_) return Cancel(std::exchange(tag_, ""));
+  if (!EndsQuietly() || taken_ >= granted_ || (is_overtaken_ && !IsIdle()))
+    return Cancel(std::exchange(tag_, ""));
   if (!IsIdle() || is_looking_) return;
   if (is_quiet_) {
     tag_.clear();

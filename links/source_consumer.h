@@ -70,6 +70,8 @@ class SourceConsumer {
   void SetQueueKept(bool is_kept) { is_queue_kept_ = is_kept; }
   // While this is set, the consumer does not evict that of an earlier run from a Warren source.
   void SetSharing(bool shares) { shares_ = shares; }
+  // Call if a consumer with a higher priority gets all new messages. A cancel is then harmless.
+  void OnOvertaken() { is_overtaken_ = true; }
   void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
   void Tick();                          // Call once a second.
   // The message is acknowledged by one of the next calls of Update().
@@ -139,6 +141,7 @@ class SourceConsumer {
 
   bool is_looking_ = false;  // Whether deliveries are on their way.
   bool is_quiet_ = false;    // None has arrived during the look that has just ended.
+  bool is_overtaken_ = false;
 
   bool sees_many_returns_ = false;
   std::vector<amqp::client::BindingSpec> removed_;

@@ -74,6 +74,7 @@ class Transfer {
 
   void SetSharing(bool shares) { source_.SetSharing(shares); }
   void SetQueueKept(bool is_kept) { source_.SetQueueKept(is_kept); }
+  void OnOvertaken() { source_.OnOvertaken(); }
   void RetryDestination() { sink_->Open(); }
   // Sends nothing more. Calls `drained` when the messages that were sent are acknowledged.
   void Drain(base::Callback<void()> drained);

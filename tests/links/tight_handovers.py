@@ -1,0 +1,96 @@
+"""The order of messages when a link is handed over while its destination is full, or RabbitMQ is at max-queues."""
+
+import time
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
+from tests.links.migration import queue
+from tests.links.moves import MoveTest
+
+TTL_MS = 59_000  # Less than a minute, so the old link waits for the next one.
+LONGER_THAN_A_STALL = 17  # In seconds.
+
+
+class RabbitMqTest(MoveTest):
+    only_if_named = WITH_RABBITMQ
+
+    def setUp(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
+        self.await_api()
+        self.new = one_node(self.enterContext, "new")
+        self.sent = 0
+        self.numbers = []
+
+    def start(self, kind, **arguments):
+        """Returns when the link has moved a message."""
+        self.api("POST", "definitions", {"queues": [queue("q", kind, message_ttl=TTL_MS, **arguments)]})
+        self.migrate("start", "--accept-differences")
+        self.consumer = self.consume(self.new, "q", prefetch=1)
+        self.publish(1)
+        self.take_all()
+        time.sleep(1)  # The link measures its traffic.
+
+    def publish(self, count):
+        self.fill(self.old, "q", [b"%d" % number for number in range(self.sent, self.sent + count)])
+        self.sent += count
+
+    def take_all(self):
+        """A message that had no confirm when its link ended arrives twice."""
+        seen = set(self.numbers)
+        while len(seen) < self.sent:
+            frame = self.receive(self.consumer)
+            self.consumer.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+            if int(frame.body) not in seen:
+                seen.add(int(frame.body))
+                self.numbers.append(int(frame.body))
+        self.assertEqual([(a, b) for a, b in zip([-1, *self.numbers], self.numbers) if b != a + 1][:6], [])
+
+    def hand_over(self, before, after):
+        """The old link gets the first messages, and cannot move all of them."""
+        self.publish(before)
+        client = self.connect(self.old)
+        await_that(lambda: self.length(client, "q") == 0, "the link has taken the messages")
+        self.new.ctl("restart_federation_link", self.new.rows("federation_status", "id")[0]["id"])
+        time.sleep(4)  # The next link subscribes.
+        self.publish(after)
+        time.sleep(LONGER_THAN_A_STALL)
+
+    def check_alarm(self):
+        self.new.ctl("set_vm_memory_high_watermark", "absolute", "1")
+        self.new.await_log("alarm.on")
+        self.hand_over(100, 2500)
+        self.new.ctl("set_vm_memory_high_watermark", "0.6")
+        self.take_all()
+
+    def test_an_old_link_that_waits_for_room_goes_first(self):
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 60, "overflow": "reject-publish"}')
+        self.start("classic", single_active_consumer=True)
+        self.hand_over(200, 100)
+        errors = str(self.new.rows("federation_status", "error"))
+        self.take_all()
+        self.assertIn("make room in the queue 'q'", errors)
+
+    def test_a_blocked_link_takes_no_further_messages_from_a_quorum_queue(self):
+        self.start("quorum")
+        self.check_alarm()
+
+    def test_without_room_for_the_lock(self):
+        self.start("classic")
+        self.api("PUT", "vhost-limits/%2F/max-queues", {"value": 1})
+        self.check_alarm()
+
+    def test_without_room_for_the_announcement(self):
+        self.start("classic")
+        self.api("PUT", "vhost-limits/%2F/max-queues", {"value": 2})
+        self.check_alarm()
+
+    def test_start_refuses_a_delivery_limit_of_0(self):
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=0)]})
+        self.assertIn(("fails", "queue 'q' in vhost '/'"), self.findings(code=69))
+        self.assertIn("has a delivery limit of 0", self.migrate("start", code=69).stderr)
+        self.migrate("start", "--accept-differences")
+
+
+if __name__ == "__main__":
+    runner.main()
