@@ -71,6 +71,8 @@ absl::StatusOr<Side> ReadThere(const OldCluster& old) {
   size_t lookups = 0;
   for (const json::value& each : queues) {
     if (!IsTrue(each, "exclusive") && !HasGeneratedName(TextOf(each, "name"))) continue;
+    // The lock of a handover can be so new that RabbitMQ does not report its owner.
+    if (TextOf(each, "name").starts_with(absl::StrCat(kMigrationName, "-handover-"))) continue;
     const json::value owner = ReadOwner(old, each, &lookups);
     const std::string name = TextOf(owner, "name");
     // A shovel within the cluster has no port.
