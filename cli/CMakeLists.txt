@@ -56,6 +56,7 @@ warren_library(
     migration/follow.cc
     migration/kept_settings.cc
     migration/leftovers.cc
+    migration/link_risks.cc
     migration/lower_limits.cc
     migration/migration.cc
     migration/moved_counts.cc

@@ -54,6 +54,7 @@ class RabbitMqAdapter {
     leftovers.CheckTies();
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
     CheckConnectionLimits(all_, &findings_);
+    CheckQueueLimits(migration_, all_, &findings_);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
     WARREN_RETURN_IF_ERROR(DropBindingsOfReservedNames());

@@ -33,9 +33,6 @@ namespace json = boost::json;
 
 constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1, STOMP and the stream protocol";
 
-// The default of quorum queues in Warren and RabbitMQ 4, which links assume for their sources.
-constexpr uint64_t kDeliveryLimit = 20;
-
 // Adds an error of the import, such as "queues[3].arguments: ...", with the name of its object.
 void AddImportError(const json::value& definitions, const std::string& error, Findings* findings) {
   const std::vector<std::string> path = absl::StrSplit(error, absl::ByAnyChar("[]"));
@@ -106,6 +103,7 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
   WARREN_RETURN_IF_ERROR(CheckLeftoversHere(migration, all, findings));
   CheckOrderedQueues(all, findings);
   CheckConnectionLimits(all, findings);
+  CheckQueueLimits(migration, all, findings);
   WARREN_RETURN_IF_ERROR(CheckUsers(migration.call(), all, findings));
   for (const json::value& vhost : ListOf(all, "vhosts")) {
     const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));
@@ -152,15 +150,6 @@ void CheckQueue(const json::value& queue, Findings* findings) {
   }
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
     findings->Add(kWorks, subject, "stays mirrored, but needs a majority of its replicas");
-  }
-  if (TextOf(queue, "type") != "quorum") return;
-  const auto by_argument = CountOf(FieldOf(queue, "arguments"), "x-delivery-limit");
-  const auto by_policy = CountOf(policy, "delivery-limit");
-  const uint64_t limit = std::min(by_argument.value_or(UINT64_MAX), by_policy.value_or(UINT64_MAX));
-  if (limit < kDeliveryLimit) {
-    findings->Add(kDiffers, subject,
-                  absl::StrCat("has a delivery limit of ", limit,
-                               ", and each failure of its link counts: raise it meanwhile"));
   }
 }
 
@@ -263,6 +252,7 @@ absl::Status CheckMigration(Migration& migration) {
   Findings findings;
   WARREN_RETURN_IF_ERROR(CheckImport(migration, &findings));
   WARREN_RETURN_IF_ERROR(CheckQueues(migration, &findings));
+  WARREN_RETURN_IF_ERROR(CheckDeliveryLimits(migration, &findings));
   WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kIn, &findings));
   AddDirectReplies(&findings);
   // Without access to a virtual host, which has its own row, the queues cannot be asked.

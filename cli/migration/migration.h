@@ -125,6 +125,12 @@ bool IsBacklogAtRisk(const OldCluster& old, const OldQueue& queue);
 // Adds a row for each queue whose backlog is at risk for several seconds. The row fails without
 // --accept-auto-delete.
 absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* findings);
+// Adds a row for each virtual host of `definitions` whose max-queues leaves its links too little
+// room. If it has auto-delete queues, the row fails without --accept-differences.
+void CheckQueueLimits(const Migration& migration, const boost::json::value& definitions,
+                      Findings* findings);
+// Adds a row for each low delivery limit of the old cluster. A limit of 0 fails in the same way.
+absl::Status CheckDeliveryLimits(const Migration& migration, Findings* findings);
 // Waits until the links keep the auto-delete queues whose consumers will move. Warns if one cannot.
 absl::Status AwaitAutoDeleteQueues(const Migration& migration);
 // Refuses if a link cannot move a backlog here that RabbitMQ would delete without that link.

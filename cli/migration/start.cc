@@ -61,6 +61,8 @@ absl::Status RequireSafeStart(const Migration& migration, const json::value& def
   Findings findings;
   WARREN_RETURN_IF_ERROR(CheckLeftoversHere(migration, definitions, &findings));
   CheckOrderedQueues(definitions, &findings);
+  CheckQueueLimits(migration, definitions, &findings);
+  WARREN_RETURN_IF_ERROR(CheckDeliveryLimits(migration, &findings));
   WARREN_RETURN_IF_ERROR(CheckSubscribers(migration, Migration::Direction::kIn, &findings));
   for (const api::MigrationFinding& row : findings.rows) {
     if (row.result() == kDiffers)

@@ -121,6 +121,14 @@ class WarrenTest(MigrationTest):
         self.old = self.start_node("old", management=True)
         self.new = self.start_node("new", {"max_message_size": "1KiB"})
 
+    def test_start_refuses_auto_delete_queues_without_room_for_their_links(self):
+        self.api("POST", "definitions", {"queues": [queue("plain"), queue("held", auto_delete=True)]})
+        self.api("PUT", "vhost-limits/%2F/max-queues", {"value": 5})
+        self.assertIn(("fails", "vhost '/'"), self.findings(code=69))
+        self.assertIn("raise max-queues to 8", self.migrate("start", code=69).stderr)
+        self.api("PUT", "vhost-limits/%2F/max-queues", {"value": 6})
+        self.assertIn("raise max-queues to 8", self.migrate("start").stderr)
+
     def test_check_names_exchanges_that_hash_differently(self):
         kinds = ("x-consistent-hash", "x-modulus-hash", "direct")
         for kind in kinds:
