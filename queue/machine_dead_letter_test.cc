@@ -168,6 +168,16 @@ TEST(MachineAtLeastOnceTest, RefusedDeadLettersAreRetriedWithBackOff) {
   }
 }
 
+TEST(MachineAtLeastOnceTest, AnAnswerWithoutKeysEndsTheBackOff) {
+  MachineFixture queue(AtLeastOnce());
+  RejectMany(queue, 2);
+  queue.RefuseDeadLetters({1});
+
+  queue.ConfirmDeadLetters({});
+
+  EXPECT_THAT(queue.DeadLetters(), ElementsAre(1));
+}
+
 TEST(MachineAtLeastOnceTest, WaitingForARetryFreesTheWindow) {
   MachineFixture queue(AtLeastOnce(1));
   RejectMany(queue, 2);

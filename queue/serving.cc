@@ -170,7 +170,10 @@ void QueueState::On(const ResendDeadLetters&) {
   }
 }
 
+// Without keys, the command ends the back-off of refused letters. Older versions never logged it.
 void QueueState::On(const ConfirmDeadLetters& command) {
+  if (command.confirmed.empty() && command.refused.empty())
+    return dead_letters_.Requeue(Time(UINT64_MAX), kWorkMax);
   scratch_keys_.clear();
   for (const KeyRange& keys : command.confirmed) dead_letters_.Confirm(keys, scratch_keys_);
   if (Planted<PlantedBug::kDeadLetterLostWhenRefused>()) {

@@ -285,6 +285,7 @@ void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, O
 }
 
 void Model::Do(const queue::ConfirmDeadLetters& command) {
+  if (command == queue::ConfirmDeadLetters()) dead_letters_.RequeueDue(Time(UINT64_MAX));
   for (const Letter& letter : dead_letters_.Unanswered()) {
     if (!Includes(command.confirmed, letter.key)) continue;
     ++effects_->departures.dead_letters_confirmed;

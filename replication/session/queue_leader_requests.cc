@@ -84,19 +84,27 @@ std::optional<Reply> QueueLeader::WhyNotRemoveNow(const queue::Remove& remove) {
   // deleted.
   const bool is_upgraded = group_->protocol() >= kProtocolTenants;
   if (!is_upgraded && remove.if_unused && machine_->config().expires) return std::nullopt;
+  const bool has_returned_letters = CountReturnedLetters(*machine_) > 0;
+  const bool needs_empty = remove.if_empty || remove.if_no_messages || remove.if_expired;
+  Reply reply;
+  if (has_returned_letters && needs_empty) {  // They may wait for any time.
+    reply.code = absl::StatusCode::kFailedPrecondition;
+    reply.text = "not empty";
+    return reply;
+  }
   // One entry lets only a limited number of messages expire.
   const std::optional<queue::Time> due = machine_->NextDeadline();
   const bool is_behind = remove.if_expired && due && *due <= machine_->now();
   if (!is_behind && !DelaysRemoval()) return std::nullopt;
-  Reply reply;
   reply.code = absl::StatusCode::kResourceExhausted;  // The request is repeated at once.
   reply.text = "is publishing its last dead letters";
   // Only the machine can tell that no message arrives between the check and the removal.
   const queue::Counts counts = machine_->GetCounts();
-  const bool needs_machine = remove.if_empty || remove.if_no_messages || remove.if_expired ||
-                             (remove.if_unused && counts.consumers > 0);
+  const bool needs_machine = needs_empty || (remove.if_unused && counts.consumers > 0);
   if (needs_machine || !removal_->awaited || !is_upgraded) return reply;
   removal_->is_granted = true;
+  // The group of a deleted queue does not outlast a restart, so its letters must leave now.
+  if (has_returned_letters) Housekeep(queue::ConfirmDeadLetters());
   reply.code = absl::StatusCode::kCancelled;
   reply.answer = Counted{counts.ready};
   return reply;

@@ -438,7 +438,8 @@ class DeadLetterQuotasTest(QuotaCase):
         await_that(lambda: reader.ask("queue.declare", {"queue": "q", "passive": True})
                    .fields["message-count"] == 2 * rounds, "all dead letters arrive")
 
-    def test_waiting_letters_outlive_changes_of_their_route_and_their_queue(self):
+    def leave_letters_in_their_queue(self):
+        """Each letter has another route, so two of them find no waiting queue. Returns a client."""
         self.node = self.enterContext(Node(management=True))
         client, keys = self.client(), ["k1", "k2", "k3", "k4", "k5"]
         self.declare("source", queue_type="quorum")
@@ -454,8 +455,18 @@ class DeadLetterQuotasTest(QuotaCase):
             client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
             await_that(lambda: sum(each.get("messages_dlx", 0) for each in self.node.api("GET", f"/queues/{self.vhost}")[1])
                        == count, "the letter waits")
+        return client
+
+    def test_waiting_letters_outlive_changes_of_their_route_and_their_queue(self):
+        client = self.leave_letters_in_their_queue()
+        await_that(lambda: self.node.api("GET", f"/queues/{self.vhost}/source")[1]["messages_dlx"] == 2, "two letters stay")
+        time.sleep(16)  # Their next attempt is then 15 s away, and a restart would end a deleted queue.
         client.ask("queue.delete", {"queue": "source"})
-        await_that(lambda: self.waiting_letters() == len(keys), "all letters are in waiting queues")
+        await_that(lambda: self.waiting_letters() == 5, "all letters are in waiting queues", 10)
+
+    def test_a_queue_with_waiting_letters_is_not_empty(self):
+        answer = self.leave_letters_in_their_queue().ask("queue.delete", {"queue": "source", "if-empty": True})
+        self.assertEqual((answer.name, answer.fields["reply-code"]), ("channel.close", 406))
 
     def test_a_tenant_cannot_exclude_queues_from_the_standby(self):
         self.node = self.enterContext(Node(management=True))
