@@ -63,7 +63,7 @@ void QuotaMeter::Run() {
   if (has_timer_) shard_.CallAt(now + kMeterEvery, [this] { Run(); });
   const bool ends_replay = is_replaying_ && HasReplayed(now);
   if (ends_replay) measure_all_at_ = now;
-  if (has_timer_ || now >= measure_all_at_) MeasureChanged(now);
+  MeasureChanged(now);
   if (ends_replay) {
     is_replaying_ = false;
     --platform_.quotas->context().replaying_shards;
@@ -120,16 +120,22 @@ void QuotaMeter::MeasureChanged(base::MonotonicTime now) {
     due_.merge(without_quota_);
     without_quota_.clear();
   }
-  for (const replication::GroupId group : shard_.TakeChanges()) {
-    if (!without_quota_.contains(group)) due_.insert(group);
-  }
+  for (const replication::GroupId group : shard_.TakeChanges()) due_.insert(group);
+  // Until both nodes have measured such a queue, it counts twice or not at all.
+  const auto has_moved = [this](const cluster::Queue& queue) {
+    replication::Group* const group = shard_.Find(queue.group);
+    const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
+    const bool was_counted = measured_.contains(queue.group);
+    if (type == nullptr || !CountsHere(*group, queue)) return was_counted;
+    return !was_counted && type->counts(*group->machine()).total() > 0;
+  };
   for (const replication::GroupId group : std::exchange(due_, {})) {
     const std::shared_ptr<const cluster::Queue> queue = platform_.find_queue(group);
     std::shared_ptr<VhostQuota> quota =
         queue == nullptr ? nullptr : platform_.quotas->Find(queue->vhost);
     if (quota == nullptr) {
       measured_.erase(group);
-    } else if (!measures_all && !quota->limits_publishers()) {
+    } else if (!measures_all && !quota->limits_publishers() && !has_moved(*queue)) {
       without_quota_.insert(group);
     } else if (!Measure(*queue, std::move(quota), now)) {
       due_.insert(group);
