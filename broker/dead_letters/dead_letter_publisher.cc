@@ -308,7 +308,17 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
     Answer(letter.group, letter.dead.letter.key, false);
     return true;
   }
-  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
+  Routed routed = Routed::kNowhere;
+  if (queue != nullptr && IsMixed(*queue)) {
+    cluster::Queue with_route = *queue;
+    if (std::optional<base::Bytes> content = UnpackRoute(letter.dead.content, &with_route)) {
+      Letter unpacked = letter;
+      unpacked.dead.content = *std::move(content);
+      routed = Route(unpacked, with_route);
+    }
+  } else if (queue != nullptr) {
+    routed = Route(letter, *queue);
+  }
   if (routed == Routed::kHeld) return false;
   if (routed == Routed::kPutAside) {
     PutAside(letter, queue);
@@ -513,8 +523,10 @@ void DeadLetterPublisher::OnWaitingQueue(const QueuePointer& source,
 
 void DeadLetterPublisher::SendAside(const QueuePointer& source, const QueuePointer* waiting,
                                     Copy copy) {
-  if (waiting != nullptr && TakesLettersOf(**waiting, *source))
+  if (waiting != nullptr && TakesLettersOf(**waiting, *source)) {
+    if (IsMixed(**waiting)) copy.content = PackWithRoute(*source, copy.content);
     return Send(*waiting, std::move(copy));
+  }
   platform_.logger.Warning("dead_letter.at_risk",
                            {{"queue", source->name}, {"vhost", source->vhost}});
   Return(source, std::move(copy));

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/properties.h"
+#include "broker/messages/message.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/catalog/effective_config.h"
 
@@ -15,8 +17,8 @@ constexpr char kProtectedArgument[] = "x-dead-letters-protected";
 constexpr char kLocalArgument[] = "x-dead-letters-local";  // The catalog reads it.
 constexpr int kWaitingQueueExpiresMs = 120'000;  // Once it is empty and its source is gone.
 
-// Of one source. The last one is reserved for a source that can no longer keep its letters.
-constexpr int kWaitingQueuesMax = 4;
+constexpr char kMixedSuffix[] = "-mixed";
+constexpr int kPlainWaitingQueuesMax = 3;  // Of one source.
 
 // A restore or a promotion changes the groups, so the group alone is not unique.
 std::string NameOfWaitingQueue(const cluster::Queue& source, int number = 1) {
@@ -25,16 +27,14 @@ std::string NameOfWaitingQueue(const cluster::Queue& source, int number = 1) {
 }
 
 std::string ChooseWaitingQueue(const cluster::Queue& source, const Topology& topology) {
-  const bool may_end =
-      IsDeleted(source, topology) || (!source.is_on_disk() && !topology.site().ServesClients());
   std::optional<std::string> unused;
-  for (int number = 1; number <= kWaitingQueuesMax; ++number) {
+  for (int number = 1; number <= kPlainWaitingQueuesMax; ++number) {
     std::string name = NameOfWaitingQueue(source, number);
     const QueuePointer* const waiting = topology.FindVhost(source.vhost)->FindQueue(name);
     if (waiting != nullptr && TakesLettersOf(**waiting, source)) return name;
-    if (waiting == nullptr && !unused && (number < kWaitingQueuesMax || may_end)) unused = name;
+    if (waiting == nullptr && !unused) unused = name;
   }
-  return unused.value_or(NameOfWaitingQueue(source));
+  return unused.value_or(NameOfWaitingQueue(source) + kMixedSuffix);
 }
 
 bool IsAtLeastOnce(const cluster::Queue& queue) {
@@ -80,10 +80,30 @@ bool TakesLettersOf(const cluster::Queue& waiting, const cluster::Queue& source)
   const LetterSource known = SourceOfLettersIn(waiting);
   const bool is_weaker = (IsAtLeastOnce(source) && !IsAtLeastOnce(waiting)) ||
                          (SourceOfLettersIn(source).is_protected && !known.is_protected);
+  const bool has_route = waiting.dead_letter.exchange == source.dead_letter.exchange &&
+                         known.routing_key == source.dead_letter.routing_key;
   return !waiting.copy_of && waiting.name.starts_with(NameOfWaitingQueue(source)) &&
-         waiting.dead_letter.exchange == source.dead_letter.exchange &&
-         known.routing_key == source.dead_letter.routing_key && !is_weaker &&
-         IsLocal(waiting) == IsLocal(source);
+         (has_route || IsMixed(waiting)) && !is_weaker && IsLocal(waiting) == IsLocal(source);
+}
+
+bool IsMixed(const cluster::Queue& queue) {
+  return IsWaitingQueue(queue) && queue.name.ends_with(kMixedSuffix);
+}
+
+base::BytesChain PackWithRoute(const cluster::Queue& source, const base::BytesChain& content) {
+  amqp::Properties properties;
+  properties.reply_to = source.dead_letter.routing_key;
+  const std::string encoded = properties.Encode();
+  return PackMessage(
+      {.exchange = source.dead_letter.exchange, .routing_key = "", .properties = encoded}, content);
+}
+
+std::optional<base::Bytes> UnpackRoute(const base::Bytes& packed, cluster::Queue* mixed) {
+  const absl::StatusOr<Message> message = Message::Parse(packed);
+  if (!message.ok()) return std::nullopt;
+  mixed->dead_letter.exchange = message->exchange();
+  mixed->dead_letter.routing_key = message->DecodeProperties().reply_to;
+  return message->body();
 }
 
 bool IsWaitingQueue(const cluster::Queue& queue) { return queue.name.starts_with(kWaitingPrefix); }
@@ -94,9 +114,8 @@ LetterSource SourceOfLettersIn(const cluster::Queue& queue) {
             .routing_key = queue.dead_letter.routing_key,
             .is_protected = queue.standby_mode == cluster::StandbyMode::kBoth};
   }
-  const std::optional<std::string_view> key = queue.arguments.FindText(kKeyArgument);
   return {.name = queue.arguments.FindText(kSourceArgument).value_or(queue.name),
-          .routing_key = key ? std::optional(std::string(*key)) : std::nullopt,
+          .routing_key = queue.dead_letter.routing_key,
           .is_protected = queue.arguments.Find(kProtectedArgument).has_value()};
 }
 

@@ -211,6 +211,34 @@ TEST(QueueLeaderDeadLetterTest, RemovalOutlastsTheBackOffOfAReturnedLetter) {
   EXPECT_LT(seconds, 100u);
 }
 
+TEST(QueueLeaderDeadLetterTest, RemovalOffersReturnedLettersAgainAtOnce) {
+  FakeGroup group;
+  group.cluster_protocol = kProtocolTenants;
+  Sink sink;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.dead_letters = &sink});
+  ExpireAtMostOnce(0, replica, group);
+  queue::Publish publish{.stamp = StampFor(SessionId(77), 1, 1), .messages = {}};
+  publish.messages.emplace_back().death = queue::DeathReason::kRejected;
+  const std::vector<base::BytesChain> contents = {base::BytesChain(base::Bytes::Copy("returned"))};
+  replica.OnMessage(NodeId(2), NodeId(1),
+                    CommandOf(publish.stamp, PackContents(publish, contents)));
+  group.Commit(replica);
+  const queue::OrderKey key = replica.machine().ListMessages({}).at(0).key;
+  replica.ConfirmDeadLetters({.confirmed = {}, .refused = {{.first = key, .last = key}}});
+  group.Commit(replica);
+  const auto remove = [&](queue::Remove conditions) {
+    replica.OnMessage(NodeId(2), NodeId(1), Request{.id = RequestId(1), .what = conditions});
+    group.Commit(replica);
+    if (!group.reads.empty()) group.AnswerRead(replica);
+    return group.Take<Reply>().at(0).code;
+  };
+
+  EXPECT_EQ(remove({.if_empty = true}), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(sink.all.size(), 1u);
+  EXPECT_EQ(remove({}), absl::StatusCode::kCancelled);
+  EXPECT_EQ(sink.all.size(), 2u);
+}
+
 TEST(QueueLeaderDeadLetterTest, QueueExpiresOnlyAfterItsExpiredMessages) {
   FakeGroup group;
   group.cluster_protocol = kProtocolTenants;

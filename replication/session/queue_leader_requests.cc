@@ -29,8 +29,8 @@ std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, 
 // hold nothing else is deleted in order to drop them.
 uint64_t CountReturnedLetters(const queue::Machine& machine) {
   const queue::QueueConfig& config = machine.config();
-  const bool holds_only_letters =
-      config.message_ttl == 0 && config.overflow == queue::Overflow::kRejectPublish;
+  const bool holds_only_letters = config.message_ttl == 0 && config.expires &&
+                                  config.overflow == queue::Overflow::kRejectPublish;
   const bool counts =
       config.dead_letter == queue::DeadLetterStrategy::kAtMostOnce && !holds_only_letters;
   return counts ? machine.GetCounts().dead_letters : 0;

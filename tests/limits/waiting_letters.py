@@ -102,35 +102,31 @@ class DeadLetterQuotasTest(QuotaCase):
         await_that(lambda: reader.ask("queue.declare", {"queue": "q", "passive": True})
                    .fields["message-count"] == 2 * rounds, "all dead letters arrive")
 
-    def leave_letters_in_their_queue(self):
-        """Each letter has another route, so two of them find no waiting queue. Returns a client."""
+    def test_waiting_letters_outlive_changes_of_their_route_their_queue_and_a_crash(self):
         self.node = self.enterContext(Node(management=True))
-        client, keys = self.client(), ["k1", "k2", "k3", "k4", "k5"]
+        client, keys = self.client(), ["k1", "k2", "k3", "k4", "", None, "k7"]
         self.declare("source", queue_type="quorum")
         for name in ("q", "second"):
             self.declare(name)
-            client.ask("queue.bind", {"queue": name, "exchange": "amq.fanout"})
+            for exchange in ("amq.fanout", "amq.topic"):
+                client.ask("queue.bind", {"queue": name, "exchange": exchange, "routing-key": "#"})
         self.client().publish_confirmed("source", [BODY] * len(keys))
         self.limit("max-stored-bytes", 1)
-        for count, key in enumerate(keys, 1):
-            self.node.api("PUT", f"/policies/{self.vhost}/p", {"pattern": "^source$", "definition": {
-                "dead-letter-exchange": "amq.fanout", "dead-letter-routing-key": key}})
+        routes = list(zip(itertools.cycle(["amq.fanout", "amq.topic"]), keys))
+        for count, (exchange, key) in enumerate(routes, 1):
+            route = {"dead-letter-exchange": exchange} | ({} if key is None else {"dead-letter-routing-key": key})
+            self.node.api("PUT", f"/policies/{self.vhost}/p", {"pattern": "^source$", "definition": route})
             frame = client.ask("basic.get", {"queue": "source"})
             client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
-            await_that(lambda: sum(each.get("messages_dlx", 0) for each in self.node.api("GET", f"/queues/{self.vhost}")[1])
-                       == count, "the letter waits")
-        return client
-
-    def test_waiting_letters_outlive_changes_of_their_route_and_their_queue(self):
-        client = self.leave_letters_in_their_queue()
-        await_that(lambda: self.node.api("GET", f"/queues/{self.vhost}/source")[1]["messages_dlx"] == 2, "two letters stay")
-        time.sleep(16)  # Their next attempt is then 15 s away, and a restart would end a deleted queue.
+            await_that(lambda: self.waiting_letters() == count, "the letter is in a waiting queue")
         client.ask("queue.delete", {"queue": "source"})
-        await_that(lambda: self.waiting_letters() == 5, "all letters are in waiting queues", 10)
-
-    def test_a_queue_with_waiting_letters_is_not_empty(self):
-        answer = self.leave_letters_in_their_queue().ask("queue.delete", {"queue": "source", "if-empty": True})
-        self.assertEqual((answer.name, answer.fields["reply-code"]), ("channel.close", 406))
+        self.node.kill()
+        self.node.start()
+        self.limit("max-stored-bytes", 10 * QUOTA)
+        client, letters = self.client(), []
+        await_that(lambda: letters.extend(client.take_all("q")) or len(letters) >= len(keys), "all letters arrive")
+        self.assertEqual({(each.fields["exchange"], each.fields["routing-key"], each.body) for each in letters},
+                         {(exchange, "source" if key is None else key, BODY) for exchange, key in routes})
 
     def test_a_tenant_cannot_exclude_queues_from_the_standby(self):
         self.node = self.enterContext(Node(management=True))
