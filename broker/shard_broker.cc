@@ -1,6 +1,8 @@
 #include "broker/shard_broker.h"
 
 #include <algorithm>
+#include <atomic>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -115,21 +117,41 @@ class ShardBroker::Replies final : public ReplyRouter {
   ShardBroker* const owner_;
 };
 
-// Sends the messages of x-recent-history exchanges to the shard that stores them.
+// Sends the messages of x-recent-history exchanges to the shard that stores them. While that shard
+// is far behind with the messages of a vhost, its histories miss further ones.
 class ShardBroker::History final : public HistoryRecorder {
  public:
   explicit History(SharedState* shared) : shared_(shared) {}
   void Record(const std::shared_ptr<const cluster::Exchange>& exchange,
               const RecentMessage& message) override {
+    std::shared_ptr<Bytes> pending = PendingOf(exchange->vhost);
+    if (*pending >= kPendingBytesMax) return;
+    const size_t bytes = message.content.size() + kOverheadBytes;
+    *pending += bytes;
     const ShardNo shard = shared_->catalog->shard();
     ShardBroker* const target = shared_->shards[shard];
-    shared_->node->Post(shard, [target, exchange, message = message](Shard&) mutable {
+    shared_->node->Post(shard, [target, exchange, message = message, pending = std::move(pending),
+                                bytes](Shard&) mutable {
       target->history_.Note(*exchange, std::move(message));
+      *pending -= bytes;
     });
   }
 
  private:
+  using Bytes = std::atomic<size_t>;
+  static constexpr size_t kPendingBytesMax = RecentHistory::kSharedBytesMax;
+  static constexpr size_t kOverheadBytes = 4 << 10;  // Bounds the number of messages too.
+
+  std::shared_ptr<Bytes> PendingOf(const std::string& vhost) {
+    if (std::shared_ptr<Bytes> known = pending_[vhost].lock()) return known;
+    std::erase_if(pending_, [](const auto& each) { return each.second.expired(); });
+    auto fresh = std::make_shared<Bytes>(0);
+    pending_[vhost] = fresh;
+    return fresh;
+  }
+
   SharedState* const shared_;
+  std::map<std::string, std::weak_ptr<Bytes>> pending_;  // By vhost.
 };
 
 ShardBroker::ShardBroker(SharedState* shared, ShardNo number)

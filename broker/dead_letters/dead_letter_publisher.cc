@@ -86,6 +86,11 @@ bool ShouldTakeLettersBack(const Topology& topology, const cluster::Queue& sourc
          !source.owner && !IsDeleted(source, topology);
 }
 
+// Requires: `deaths` has the latest death.
+bool HasDiedBefore(const queue::Deaths& deaths) {
+  return deaths.entries().size() > 1 || deaths.entries().front().count > 1;
+}
+
 // Returns whether the message has died twice in a row without the help of a consumer.
 bool HasDiedTwiceAlone(const queue::Deaths& deaths) {
   const std::vector<queue::Death>& all = deaths.entries();
@@ -378,7 +383,8 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   if ((multiplies || is_chained) && HasDelayedSwitchover(*topology) &&
       topology->settings().protocol >= replication::kProtocolTenants)
     return Routed::kPutAside;
-  const bool is_wide = routed.queue_count() > kCopiesPerMessage;
+  const bool is_wide = CountAsMessages(routed.queue_count(), routed.steps) > 1 ||
+                       (multiplies && HasDiedBefore(dead.deaths));
   return is_wide || is_chained ? SendWithinRates(letter, queue, routed)
                                : SendWithinQuota(letter, queue, routed);
 }
@@ -406,7 +412,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinRates(const Letter& l
   const uint64_t tickets_before = last_ticket_;
   const Routed result = SendWithinQuota(letter, source, routed);
   if (quota == nullptr || last_ticket_ == tickets_before) return result;
-  const uint64_t messages = CountAsMessages(routed.queue_count());
+  const uint64_t messages = CountAsMessages(routed.queue_count(), routed.steps);
   RateTurn turn;
   static_cast<void>(
       quota->Await(MessageDemand(messages, messages * letter.dead.content.size()), &turn));

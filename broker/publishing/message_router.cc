@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/limits/fan_out.h"
+
 namespace warren::broker {
 namespace {
 
@@ -72,7 +74,7 @@ RoutingResult MessageRouter::Route(const Topology& topology, const VhostView& vh
     }
   }
   if (is_found) AddCopy(publication, buffer_.queues(), buffer_.with_history(), &result);
-  result.steps = search.steps();
+  result.steps += search.steps();
   return result;
 }
 
@@ -131,10 +133,12 @@ void MessageRouter::AddCopy(const Publication& publication,
   }
   for (const QueuePointer* queue : queues) copy.queues.push_back(queue);
   if (with_history.empty() || recorder_ == nullptr || !IsForHistory(publication.properties)) return;
-  for (const ExchangeView* exchange : with_history) {
-    recorder_->Record(exchange->record_pointer(),
-                      {.message = copy.message, .content = copy.content});
-  }
+  // Copied, because slices would keep the whole read buffers in memory.
+  const RecentMessage recent{.message = copy.message,
+                             .content = base::BytesChain(copy.content.Flatten())};
+  for (const ExchangeView* exchange : with_history)
+    recorder_->Record(exchange->record_pointer(), recent);
+  result->steps += kStepsPerHistory * with_history.size();
 }
 
 }  // namespace warren::broker

@@ -268,8 +268,8 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
                      " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
   }
   // The last in line is the placeholder of this message; see PublishWithinQuota().
-  if (queues > kCopiesPerMessage && !waiting_.empty())
-    waiting_.back().unpaid_messages = CountAsMessages(queues);
+  if (const uint64_t cost = CountAsMessages(queues, routed.steps); cost > 1 && !waiting_.empty())
+    waiting_.back().unpaid_messages = cost;
   if (exchange_.vhost->record().tracing) Trace(checked, routed.copies);
   if (topology.HasRestores() && (message.wants_confirm || kept != nullptr) &&
       (queues == 0 ? topology.AwaitsRestore(*exchange_.vhost, *exchange_.view, checked.keys.all)

@@ -14,8 +14,6 @@ void RecentHistory::Note(std::string_view vhost, std::string_view exchange, uint
                          RecentMessage message) {
   if (length == 0) return;
   History& history = histories_[Name(vhost, exchange)];
-  // Copied, because slices would keep the whole read buffers in memory.
-  message.content = base::BytesChain(message.content.Flatten());
   history.bytes += SizeOf(message);
   bytes_ += SizeOf(message);
   history.messages.push_back(std::move(message));

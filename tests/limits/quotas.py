@@ -243,6 +243,47 @@ class QuotasTest(QuotaCase):
         await_that(lambda: client.ask("queue.declare", {"queue": "t0", "passive": True}).fields["message-count"] == 100,
                    "all letters arrive")
 
+    def test_letters_that_multiply_again_keep_the_rate(self):
+        self.bind_many(1)
+        self.declare("source", dead_letter_exchange="amq.fanout")
+        client = self.client()
+        client.ask("queue.bind", {"queue": "source", "exchange": "amq.fanout"})
+        client.publish_confirmed("source", [b"x"] * 20)
+        self.limit("max-message-rate", 1)
+
+        def reject():
+            if (frame := client.ask("basic.get", {"queue": "source"})).name == "basic.get-ok":
+                client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: reject() or self.waiting_letters(), "letters wait", 15, every=0.01)
+
+    def declare_history(self, client, name):
+        client.ask("exchange.declare", {"exchange": name, "type": "x-recent-history"})
+
+    def test_the_rate_counts_a_message_once_for_each_eight_histories(self):
+        client = self.client()
+        for number in range(40):
+            self.declare_history(client, f"h{number}")
+            client.ask("exchange.bind", {"destination": f"h{number}", "source": "amq.fanout"})
+        self.bind_many(1)
+        began = time.monotonic()
+        self.limit("max-message-rate", 10)
+        for _ in range(4):
+            client.publish("amq.fanout", "", b"x")
+        await_that(lambda: client.ask("queue.declare", {"queue": "t0", "passive": True}).fields["message-count"] == 4,
+                   "the messages arrive")
+        self.assertGreaterEqual(time.monotonic() - began, 0.99)  # They count as 20, and 10 pass at once.
+
+    def test_a_new_binding_gets_a_history_only_within_the_rate(self):
+        client = self.client()
+        self.declare_history(client, "history")
+        self.declare("late")
+        for _ in range(20):
+            client.publish("history", "", b"x")
+        client.ask("queue.declare", {"queue": "late", "passive": True})
+        self.limit("max-message-rate", 2)
+        client.ask("queue.bind", {"queue": "late", "exchange": "history"})
+        self.assertIn(len(await_that(lambda: client.take_all("late"), "a part of the history arrives")), range(1, 10))
+
     def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
         self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
         self.declare("source", queue_type="quorum", overflow="reject-publish", dead_letter_exchange="amq.fanout",
