@@ -144,7 +144,10 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   options.is_move = true;
   options.pace = [this](size_t unconfirmed) {
     if (!handover_->HasTurn()) return links::Forwarder::Pace::kWait;
-    return room_.PaceFor(destination_config_, unconfirmed);
+    // The limit that has refused a message may be gone before its next attempt.
+    const links::Forwarder::Pace pace = room_.PaceFor(destination_config_, unconfirmed);
+    return pace == links::Forwarder::Pace::kUnordered ? links::Forwarder::Pace::kUntilRefused
+                                                      : pace;
   };
   if (!is_inbound()) {
     // The forwarder would declare a missing queue without its bindings. The next run adds them.
