@@ -14,7 +14,10 @@ constexpr absl::Duration kLookPauseMax = absl::Milliseconds(500);
 // How long the link waits for its lock or its next confirm, and for a successor.
 constexpr absl::Duration kStallMax = absl::Seconds(10);
 constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
-// It relies on a count of the source's messages for so long.
+// A run that waits for an even older one must return its messages before the next one subscribes,
+// which another node does after two seconds.
+constexpr absl::Duration kFollowerWaitMax = absl::Seconds(1);
+// The link relies on a count of the source's messages for so long.
 constexpr absl::Duration kRestCountAgeMax = absl::Seconds(1);
 constexpr absl::Duration kLocalLookPause = absl::Seconds(1);
 // It waits so long for a cluster that does not tell whether its queue still exists, and for the
@@ -58,8 +61,10 @@ bool MoveStop::OnSuccessor(links::Successor successor) {
                          !next->upstream.drains && !upstream.drains;
   const bool may_start = may_have_publishers_ && !link_.handover->IsLocking();
   can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
-  if (awaits_successor_)
-    return may_start && link_.handover->is_locked() && link_.handover->has_looked();
+  if (awaits_successor_) {  // A second successor could overtake the first.
+    const Handover& handover = *link_.handover;
+    return may_start && handover.is_locked() && handover.has_looked() && !handover.HasSuccessor();
+  }
   return may_start && (is_consumed_here_ == true || (can_be_followed_ && HasMovedAllTaken()));
 }
 
@@ -103,7 +108,9 @@ void MoveStop::AwaitSuccessor() {
   if (link_.hold != nullptr) link_.hold->Tick();
   // Without the lock, a successor does not wait, and does not announce itself.
   const bool lacks_lock =
-      !handover.is_locked() && (!handover.IsLocking() || now > begun_at_ + kStallMax);
+      !handover.is_locked() &&
+      (!handover.IsLocking() || now > begun_at_ + kStallMax ||
+       (handover.FollowsOldRun() && handover.TimeAsFollower() > kFollowerWaitMax));
   const bool is_useless = link_.has_lost_destination() && !MustTakeRest();
   const bool must_cancel =
       handover.HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless;

@@ -1,9 +1,11 @@
 """The order of messages when a link is handed over while its destination is full, or RabbitMQ is at max-queues."""
 
+import concurrent.futures
 import time
 
 from tests.harness import runner
 from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
 from tests.links.migration import queue
 from tests.links.moves import MoveTest
@@ -34,6 +36,9 @@ class RabbitMqTest(MoveTest):
     def publish(self, count):
         self.fill(self.old, "q", [b"%d" % number for number in range(self.sent, self.sent + count)])
         self.sent += count
+
+    def errors(self):
+        return str(self.new.rows("federation_status", "error"))
 
     def take_all(self):
         """A message that had no confirm when its link ended arrives twice."""
@@ -67,13 +72,51 @@ class RabbitMqTest(MoveTest):
         self.new.ctl("set_policy", "short", "^q$", '{"max-length": 60, "overflow": "reject-publish"}')
         self.start("classic", single_active_consumer=True)
         self.hand_over(200, 100)
-        errors = str(self.new.rows("federation_status", "error"))
+        errors = self.errors()
         self.take_all()
         self.assertIn("make room in the queue 'q'", errors)
 
     def test_a_blocked_link_takes_no_further_messages_from_a_quorum_queue(self):
         self.start("quorum")
         self.check_alarm()
+
+    def test_a_refused_message_goes_first_when_the_limit_is_removed(self):
+        self.start("classic", single_active_consumer=True)
+        for _ in range(3):
+            self.new.ctl("set_policy", "short", "^q$", '{"max-length": 60, "overflow": "reject-publish"}')
+            self.publish(200)
+            await_that(lambda: "refuses" in self.errors(), lambda: f"a message is refused: {self.errors()}", 20)
+            self.new.ctl("clear_policy", "short")
+            self.take_all()
+
+    def test_a_link_that_returns_to_its_node_during_an_alarm(self):
+        nodes = self.enterContext(Cluster("abc"))
+        self.new = nodes["a"]
+        self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
+        self.start("classic")
+        await_that(lambda: len(self.new.rows("list_queues", "members")[0]["members"]) == 3, "mirrors")
+        nodes.await_votes()
+        home = nodes[self.new.rows("federation_status", "node")[0]["node"].removeprefix("warren@")]
+        self.new = next(node for node in nodes.values() if node is not home)
+        self.consumer.close()
+        self.consumer = self.consume(self.new, "q", prefetch=1)
+        self.publish(1)
+        self.take_all()
+        for node in nodes.values():
+            node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+            node.await_log("alarm.on")
+        self.publish(300)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(home.attempt, "drain")
+            await_that(lambda: "must precede" in self.errors(), lambda: f"the next link has subscribed: {self.errors()}", 20)
+            self.publish(20)
+            home.ctl("revive")
+            for _ in range(LONGER_THAN_A_STALL):
+                time.sleep(1)
+                self.publish(5)
+            for node in nodes.values():
+                node.ctl("set_vm_memory_high_watermark", "0.6")
+        self.take_all()
 
     def test_without_room_for_the_lock(self):
         self.start("classic")
