@@ -33,6 +33,16 @@ class MessageRouter::Search {
     input_.steps_max -= std::min(input_.steps_max, buffer_->steps());
     return !buffer_->IsExhausted();
   }
+  // Counts the results of the last Follow() as steps. Only the first search gets them for free.
+  bool PayForResults() {
+    constexpr uint64_t kStepsPerResult = 10;
+    const uint64_t steps =
+        kStepsPerResult * (buffer_->queues().size() + buffer_->with_history().size());
+    steps_ += steps;
+    const bool fits = steps <= input_.steps_max;
+    input_.steps_max -= std::min(input_.steps_max, steps);
+    return fits;
+  }
   // From now on, x-delayed-message exchanges forward the message.
   void PassDelays() { input_.stops_at_delays = false; }
 
@@ -97,7 +107,9 @@ void MessageRouter::RouteWithDelays(const Publication& publication, Search* sear
                                                   search->buffer().delaying().end());
   Found later;
   for (const ExchangeView* exchange : delaying) {
-    if (!search->Follow(*exchange)) return;
+    // Each of these exchanges can lead to the same queues again.
+    if (!search->Follow(*exchange) || (exchange != delaying.front() && !search->PayForResults()))
+      return;
     later.Add(search->buffer());
   }
 

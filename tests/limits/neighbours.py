@@ -86,6 +86,20 @@ class NeighboursTest(unittest.TestCase):
 
         await_that(lambda: quiet.take_all("failed"), "the letter arrives", TIMEOUT)
 
+    def test_delayed_exchanges_cannot_multiply_a_message_without_limit(self):
+        client = self.node.client()
+        for number in range(400):
+            client.ask("exchange.declare", {"exchange": f"x{number}", "type": "x-delayed-message",
+                                            "arguments": {"x-delayed-type": Value("S", "fanout")}})
+            client.ask("exchange.bind", {"source": "amq.topic", "destination": f"x{number}", "routing-key": "#"})
+            client.ask("exchange.bind", {"source": f"x{number}", "destination": "amq.fanout"})
+            client.ask("queue.declare", {"queue": f"q{number}"})
+            client.ask("queue.bind", {"queue": f"q{number}", "exchange": "amq.fanout"})
+        client.ask("confirm.select", {})
+        client.publish("amq.topic", "", b"", headers={"x-delay": Value("I", 1000)})
+        answer = client.next(TIMEOUT)
+        self.assertEqual((answer.name, answer.fields.get("reply-code")), ("channel.close", 406))
+
     def start_slow_letters(self, count, body=b"x" * 1000):
         """Returns a client. The queue `source` then has dead letters for `target`; routing each takes milliseconds."""
         client, key = self.node.client(), ".".join("a" * 127)
