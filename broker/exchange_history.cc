@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/limits/fan_out.h"
 #include "broker/routing/exchange_kind.h"
 
 namespace warren::broker {
@@ -32,14 +33,21 @@ void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& 
   const QueuePointer* queue = vhost->FindQueue(binding.destination);
   if (queue == nullptr) return;
   const std::shared_ptr<QueueHandle> handle = handles->Open(*queue);
-  for (const RecentMessage& recent : *messages) {
-    queue::NewMessage message = recent.message;
-    base::BytesChain content = recent.content;
-    // Like all deliveries of the history, this is not guaranteed: if the queue or its vhost has no
-    // room, the rest is skipped.
-    if (!meter->TryReserve(**queue, DemandIn(**queue, content.size()), Overdraft::kNone)) return;
-    if (!handle->Publish(nullptr, {}, std::move(message), std::move(content))) return;
+  // Like all deliveries of the history, this is not guaranteed. A full queue gets nothing, and a
+  // vhost near a quota gets only the latest messages.
+  if (!handle->BeginBatch(nullptr)) return;
+  size_t count = 0;
+  for (; count < messages->size(); ++count) {
+    const size_t bytes = (*messages)[messages->size() - count - 1].content.size();
+    const RateDemand rates =
+        MessageDemand(count % kCopiesPerMessage == 0 ? 1 : 0, bytes / kCopiesPerMessage);
+    if (!meter->TryReserve(**queue, DemandIn(**queue, bytes), rates)) break;
   }
+  for (size_t i = messages->size() - count; i < messages->size(); ++i) {
+    RecentMessage recent = (*messages)[i];
+    handle->Publish(nullptr, {}, std::move(recent.message), std::move(recent.content));
+  }
+  handle->EndBatch();
 }
 
 }  // namespace warren::broker

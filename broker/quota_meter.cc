@@ -22,7 +22,6 @@ constexpr absl::Duration kSearchPausePerEntry = absl::Microseconds(5);
 constexpr int kSearchPauseFactorWithoutQuota = 20;
 constexpr uint64_t kFreedBytesMin = 64 << 10;  // The group then checks whether a snapshot is due.
 constexpr absl::Duration kReportAllEvery = absl::Milliseconds(900);  // Each Tick(); notes get lost.
-constexpr absl::Duration kRateDebtMax = absl::Seconds(1);
 constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
 
 // For a queue, assumes the longest ids. The first few are free, so that an empty vhost shows 0.
@@ -208,16 +207,14 @@ void QuotaMeter::KeepUntilMeasured(replication::GroupId group, QuotaCharge reser
   kept = std::move(reserved);
 }
 
-bool QuotaMeter::TryReserve(const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft) {
+bool QuotaMeter::TryReserve(const cluster::Queue& queue, StoreDemand demand,
+                            const RateDemand& rates) {
   const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(queue.vhost);
   if (quota == nullptr || !quota->limits_publishers()) return true;
-  // The caller cannot wait for the rates, so the publishers of its vhost make up for it.
-  const RateDemand rates = MessageDemand(1, demand.bytes);
   QuotaCharge reserved;
-  if (quota->DelayOf(rates).time > kRateDebtMax || quota->Reserve(demand, overdraft, &reserved))
+  if (quota->IsFarBeyondRates() || quota->Reserve(demand, Overdraft::kNone, &reserved))
     return false;
-  RateTurn turn;
-  static_cast<void>(quota->Await(rates, &turn));
+  quota->Charge(rates);
   KeepUntilMeasured(queue.group, std::move(reserved));
   return true;
 }

@@ -44,8 +44,9 @@ class QuotaMeter {
   void ChargeUntilFreed(const std::shared_ptr<const cluster::Queue>& record);
   // Call after the reserved bytes were passed to the queue's handle.
   void KeepUntilMeasured(replication::GroupId group, QuotaCharge reserved);
-  // Reserves bytes and keeps them, for a caller that then passes them to the queue's handle.
-  bool TryReserve(const cluster::Queue& queue, StoreDemand demand, Overdraft overdraft);
+  // Charges the rates and reserves bytes, for a caller that cannot wait. It then passes these bytes
+  // to the queue's handle.
+  bool TryReserve(const cluster::Queue& queue, StoreDemand demand, const RateDemand& rates);
   void Report(const std::string& vhost);  // Requires: Platform::reports.
 
  private:

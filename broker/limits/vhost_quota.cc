@@ -115,6 +115,13 @@ QuotaWait VhostQuota::Await(const RateDemand& demand, RateTurn* turn) {
   return {.cause = turn->cause, .time = turn->at - now};
 }
 
+void VhostQuota::Charge(const RateDemand& demand) {
+  RateTurn turn;
+  static_cast<void>(Await(demand, &turn));
+}
+
+bool VhostQuota::IsFarBeyondRates() { return DelayOf(MessageDemand(1, 1)).time > absl::Seconds(1); }
+
 // ---- Stored bytes -------------------------------------------------------------------------------
 
 uint64_t VhostQuota::Space::Room(Overdraft overdraft) const {

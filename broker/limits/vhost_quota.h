@@ -77,6 +77,9 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   // The first call for `turn` charges the demand. Repeat the call until the result is false.
   QuotaWait Await(const RateDemand& demand, RateTurn* turn);
   QuotaWait DelayOf(const RateDemand& demand);  // Charges nothing.
+  // For work that cannot wait. The later requests of the vhost make up for it.
+  void Charge(const RateDemand& demand);
+  bool IsFarBeyondRates();  // Of messages and bytes. Such work should then be put off.
 
   // ---- Stored bytes
 

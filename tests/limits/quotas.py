@@ -273,16 +273,28 @@ class QuotasTest(QuotaCase):
                    "the messages arrive")
         self.assertGreaterEqual(time.monotonic() - began, 0.99)  # They count as 20, and 10 pass at once.
 
-    def test_a_new_binding_gets_a_history_only_within_the_rate(self):
+    def bind_to_history(self, bodies, **limits):
+        """Returns the bodies that a new binding gets."""
         client = self.client()
-        self.declare_history(client, "history")
+        client.ask("exchange.declare", {"exchange": "history", "type": "x-recent-history",
+                                        "arguments": {"x-recent-history-length": Value("I", len(bodies))}})
         self.declare("late")
-        for _ in range(20):
-            client.publish("history", "", b"x")
+        for body in bodies:
+            client.publish("history", "", body)
         client.ask("queue.declare", {"queue": "late", "passive": True})
-        self.limit("max-message-rate", 2)
+        for name, value in limits.items():
+            self.limit(name.replace("_", "-"), value)
         client.ask("queue.bind", {"queue": "late", "exchange": "history"})
-        self.assertIn(len(await_that(lambda: client.take_all("late"), "a part of the history arrives")), range(1, 10))
+        return [each.body for each in await_that(lambda: client.take_all("late"), "the history arrives")]
+
+    def test_a_new_binding_gets_the_latest_part_of_a_history_that_fits_the_rate(self):
+        bodies = [b"%d" % number for number in range(200)]
+        got = self.bind_to_history(bodies, max_message_rate=2)
+        self.assertLess(len(got), 100)
+        self.assertEqual(got, bodies[-len(got):])
+
+    def test_a_new_binding_gets_all_of_a_large_history(self):
+        self.assertEqual(len(self.bind_to_history([BODY] * 20)), 20)
 
     def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
         self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
