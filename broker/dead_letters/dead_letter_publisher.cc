@@ -368,8 +368,15 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                                                   .keys = keys,
                                                   .properties = *properties,
                                                   .body = base::BytesChain(stored->body()),
-                                                  .message = message});
+                                                  .message = message,
+                                                  .was_routed = IsWaitingQueue(queue)});
   route_steps_ += StepsOf(routed, topology->site());
+  // Letters with targets are charged when they are sent.
+  if (const uint64_t cost = CountAsMessages(0, routed.steps);
+      cost > 1 && routed.queue_count() == 0) {
+    if (const std::shared_ptr<VhostQuota> quota = QuotaOf(queue))
+      quota->Charge(MessageDemand(cost, 0));
+  }
   if (routed.IsTooExpensive()) {
     LogTooExpensive(platform_.logger, queue);
     return Routed::kNowhere;
@@ -405,17 +412,13 @@ bool DeadLetterPublisher::HasDelayedSwitchover(const Topology& topology) {
 DeadLetterPublisher::Routed DeadLetterPublisher::SendWithinRates(const Letter& letter,
                                                                  const cluster::Queue& source,
                                                                  const RoutingResult& routed) {
-  constexpr absl::Duration kDebtMax = absl::Seconds(1);
   const std::shared_ptr<VhostQuota> quota = QuotaOf(source);
-  if (quota != nullptr && quota->DelayOf(MessageDemand(1, 1)).time > kDebtMax)
-    return Routed::kPutAside;
+  if (quota != nullptr && quota->IsFarBeyondRates()) return Routed::kPutAside;
   const uint64_t tickets_before = last_ticket_;
   const Routed result = SendWithinQuota(letter, source, routed);
   if (quota == nullptr || last_ticket_ == tickets_before) return result;
   const uint64_t messages = CountAsMessages(routed.queue_count(), routed.steps);
-  RateTurn turn;
-  static_cast<void>(
-      quota->Await(MessageDemand(messages, messages * letter.dead.content.size()), &turn));
+  quota->Charge(MessageDemand(messages, messages * letter.dead.content.size()));
   return result;
 }
 

@@ -127,7 +127,8 @@ void MessageRouter::RouteWithDelays(const Publication& publication, Search* sear
            .properties = publication.properties,
            .body = publication.body,
            .message = message,
-           .only_queues = publication.only_queues},
+           .only_queues = publication.only_queues,
+           .was_routed = publication.was_routed},
           later.queues, later.with_history, result);
 }
 
@@ -144,7 +145,9 @@ void MessageRouter::AddCopy(const Publication& publication,
     return;
   }
   for (const QueuePointer* queue : queues) copy.queues.push_back(queue);
-  if (with_history.empty() || recorder_ == nullptr || !IsForHistory(publication.properties)) return;
+  if (with_history.empty() || recorder_ == nullptr || publication.was_routed ||
+      !IsForHistory(publication.properties))
+    return;
   // Copied, because slices would keep the whole read buffers in memory.
   const RecentMessage recent{.message = copy.message,
                              .content = base::BytesChain(copy.content.Flatten())};

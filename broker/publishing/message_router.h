@@ -15,6 +15,7 @@
 #include "base/bytes_chain.h"
 #include "broker/messages/message.h"
 #include "broker/publishing/exchange_traffic.h"
+#include "broker/publishing/route_turns.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/route_buffer.h"
 #include "broker/topology/topology.h"
@@ -32,6 +33,7 @@ struct Publication {
   // If not null, the message is a retry for these queues. Other queues and the histories of
   // exchanges do not receive it. Sorted.
   const std::vector<std::string>* only_queues = nullptr;
+  bool was_routed = false;  // Before it had to wait. The histories have it already.
 };
 
 // A copy of a message for its queues.
@@ -82,6 +84,7 @@ class MessageRouter {
 
   // The messages published to each exchange, counted by the publishers.
   ExchangeCounters& counters() { return counters_; }
+  RouteTurns& turns() { return turns_; }  // Used by clients.
 
  private:
   using Exchanges = std::span<const ExchangeView* const>;
@@ -96,6 +99,7 @@ class MessageRouter {
   uint64_t messages_ = 0;  // Number of routed messages. Random exchanges hash it.
   RouteBuffer buffer_;
   ExchangeCounters counters_;
+  RouteTurns turns_;
 };
 
 }  // namespace warren::broker

@@ -106,6 +106,15 @@ Publisher::~Publisher() {
 
 Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept) {
   listener_->BeforePublishing();
+  if (RouteTurns& turns = sender_.platform->router->turns();
+      turns.MustWait(sender_.client->vhost())) {
+    state_ = State::kAwaitsAccess;
+    turns.Wait(sender_.client->vhost(), lifetime_.Guard([this] {
+      state_ = State::kReady;
+      listener_->OnAccessDecided();
+    }));
+    return std::nullopt;
+  }
   const std::shared_ptr<const Topology>& topology = sender_.platform->topology();
   Checked checked(message);
   Refusal refusal = Check(*topology, &checked);
@@ -258,10 +267,12 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
   Counters& counters = *sender_.counters;
   ExchangeTraffic& traffic = *exchange_.traffic;
   *sender_.route_steps += routed.steps;
+  platform.router->turns().Count(exchange_.vhost->record().name, routed.steps);
   counters.routed += queues;
   ++traffic.published;
   traffic.routed += queues;
   if (routed.IsTooExpensive()) {
+    if (IsLimited()) sender_.quota->Charge(MessageDemand(CountAsMessages(0, routed.steps), 0));
     return amqp::Refuse(
         ReplyCode::kPreconditionFailed,
         absl::StrCat("routing the message takes more than ", kRouteStepsMax,

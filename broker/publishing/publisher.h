@@ -22,6 +22,7 @@
 #include "broker/limits/vhost_quota.h"
 #include "broker/messages/message.h"
 #include "broker/ports/client.h"
+#include "broker/ports/lifetime.h"
 #include "broker/ports/platform.h"
 #include "broker/publishing/confirms.h"
 #include "broker/publishing/message_headers.h"
@@ -84,8 +85,8 @@ class Publisher final : public QueuePublisher {
     virtual void OnRefusedByQuota(const QuotaWait& /*why*/) {}  // Precedes the nack.
     // Returns whether any channel of the client has consumers or unacknowledged messages.
     virtual bool ClientConsumes() const { return false; }
-    // Ends State::kAwaitsAccess: the listener must publish the same message again, during this
-    // call.
+    // Ends State::kAwaitsAccess, in which a message waits for a permission or for its turn to be
+    // routed. The listener must publish the same message again, during this call.
     virtual void OnAccessDecided() = 0;
     // The listener must call SendConfirms() at the end of this turn.
     virtual void FlushLater() = 0;
@@ -232,6 +233,7 @@ class Publisher final : public QueuePublisher {
   base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.
   std::unique_ptr<PendingCommit> commit_;
   std::unique_ptr<ReplyAddress> reply_address_;
+  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker

@@ -107,6 +107,7 @@ void Publisher::Resume() {
 }
 
 void Publisher::Stop() {
+  lifetime_.End();
   handles_.ForgetAll(this);
   waiting_.Clear();
   waiting_bytes_ = 0;

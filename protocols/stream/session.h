@@ -80,7 +80,9 @@ class Session final : private QueuePublisher {
   void AnswerMetadata(const MetadataAnswers& answers);
   bool MayUse(const Topology& topology, Kind kind, std::string_view name);
 
-  bool IsDecided();  // If a permission is pending, the request is retried when it is known.
+  bool IsDecided();       // If a permission is pending, the request is retried when it is known.
+  bool HasTurnToRoute();  // If not, the frame is executed again later.
+  void CountRouteSteps(uint64_t steps);
   const QueuePointer* FindStream(const Topology& topology, std::string_view name) const;
   std::optional<Found> OpenStream(std::string_view name, Right right);  // nullopt: !IsDecided().
   template <typename Response, typename Value, typename Ask, typename Fill>

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
+#include "broker/publishing/message_router.h"
 #include "protocols/stream/session.h"
 
 namespace warren::broker::stream_protocol {
@@ -245,7 +246,20 @@ void Session::AnswerMetadata(const MetadataAnswers& answers) {
 
 // ---- The partitions of super streams ------------------------------------------------------------
 
+bool Session::HasTurnToRoute() {
+  RouteTurns& turns = platform_.router->turns();
+  if (!turns.MustWait(connection_.vhost())) return true;
+  turns.Wait(connection_.vhost(), lifetime_.Guard([this] { connection_.Retry(); }));
+  return false;
+}
+
+void Session::CountRouteSteps(uint64_t steps) {
+  *connection_.route_steps() += steps;
+  platform_.router->turns().Count(connection_.vhost(), steps);
+}
+
 bool Session::On(const Route& request) {
+  if (!HasTurnToRoute()) return false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(connection_.vhost());
   const ExchangeView* const exchange =
@@ -257,7 +271,7 @@ bool Session::On(const Route& request) {
     response.code = Code::kStreamDoesNotExist;
   } else if (is_allowed) {
     topology->Route(*vhost, *exchange, {.keys = {&request.routing_key, 1}}, &routed);
-    *connection_.route_steps() += routed.steps();
+    CountRouteSteps(routed.steps());
   }
   for (const QueuePointer* const queue : routed.queues()) {
     if (!(*queue)->traits().is_stream) continue;
@@ -272,6 +286,7 @@ bool Session::On(const Route& request) {
 }
 
 bool Session::On(const Partitions& request) {
+  if (!HasTurnToRoute()) return false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(connection_.vhost());
   const ExchangeView* const exchange =
@@ -285,7 +300,7 @@ bool Session::On(const Partitions& request) {
       response.streams.emplace_back(binding->destination);
       is_allowed = is_allowed && MayUse(*topology, Kind::kQueue, binding->destination);
     }
-    *connection_.route_steps() += 100 * response.streams.size();  // Each takes about a microsecond.
+    CountRouteSteps(100 * response.streams.size());  // Each takes about a microsecond.
   }
   if (!IsDecided()) return false;
   connection_.Send(is_allowed ? response

@@ -86,6 +86,29 @@ class NeighboursTest(unittest.TestCase):
 
         await_that(lambda: quiet.take_all("failed"), "the letter arrives", TIMEOUT)
 
+    def test_many_connections_that_are_slow_to_route_take_turns_with_other_vhosts(self):
+        self.node.ctl("add_vhost", "slow")
+        self.node.ctl("set_permissions", "-p", "slow", self.node.login[0], ".*", ".*", ".*")
+        setup, quiet, key = self.node.client(vhost="slow"), self.node.client(), ".".join("a" * 127)
+        setup.ask("queue.declare", {"queue": "q"})
+        for number in range(64):
+            pattern = ".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58
+            setup.ask("queue.bind", {"queue": "q", "exchange": "amq.topic", "routing-key": pattern})
+        clients = [self.node.client(vhost="slow") for _ in range(60)]
+        self.node.group.freeze()  # So all requests arrive in one turn.
+        for client in clients:
+            for _ in range(3):
+                client.publish("amq.topic", key, b"")
+        self.node.group.thaw()
+
+        for _ in range(10):
+            quiet.ask("basic.qos", {"prefetch-count": 1})
+
+        routed = setup.ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"]
+        self.assertLess(routed, 2 * len(clients))
+        await_that(lambda: setup.ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"] == 180,
+                   "all messages arrive")
+
     def test_delayed_exchanges_cannot_multiply_a_message_without_limit(self):
         client = self.node.client()
         for number in range(400):
