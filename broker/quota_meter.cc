@@ -211,9 +211,9 @@ bool QuotaMeter::TryReserve(const cluster::Queue& queue, StoreDemand demand,
                             const RateDemand& rates) {
   const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(queue.vhost);
   if (quota == nullptr || !quota->limits_publishers()) return true;
+  if (rates != RateDemand() && quota->IsFarBeyondRates()) return false;
   QuotaCharge reserved;
-  if (quota->IsFarBeyondRates() || quota->Reserve(demand, Overdraft::kNone, &reserved))
-    return false;
+  if (demand.bytes > 0 && quota->Reserve(demand, Overdraft::kNone, &reserved)) return false;
   quota->Charge(rates);
   KeepUntilMeasured(queue.group, std::move(reserved));
   return true;

@@ -285,7 +285,10 @@ class QuotasTest(QuotaCase):
         for name, value in limits.items():
             self.limit(name.replace("_", "-"), value)
         client.ask("queue.bind", {"queue": "late", "exchange": "history"})
-        return [each.body for each in await_that(lambda: client.take_all("late"), "the history arrives")]
+        got = []
+        await_that(lambda: got.extend(each.body for each in client.take_all("late")) or bodies[-1] in got,
+                   "the latest message arrives")
+        return got
 
     def test_a_new_binding_gets_the_latest_part_of_a_history_that_fits_the_rate(self):
         bodies = [b"%d" % number for number in range(200)]
@@ -294,7 +297,20 @@ class QuotasTest(QuotaCase):
         self.assertEqual(got, bodies[-len(got):])
 
     def test_a_new_binding_gets_all_of_a_large_history(self):
-        self.assertEqual(len(self.bind_to_history([BODY] * 20)), 20)
+        bodies = [BODY + b"%d" % number for number in range(20)]
+        self.assertEqual(self.bind_to_history(bodies), bodies)
+
+    def test_a_queue_gets_a_second_history_while_it_stores_the_first(self):
+        client = self.client()
+        self.declare("both", queue_type="quorum")
+        for name, body in (("large", BODY), ("small", b"x")):
+            self.declare_history(client, name)
+            for _ in range(20):
+                client.publish(name, "", body)
+        for name in ("large", "small"):
+            client.ask("queue.bind", {"queue": "both", "exchange": name})
+        await_that(lambda: client.ask("queue.declare", {"queue": "both", "passive": True}).fields["message-count"] == 40,
+                   "both histories arrive", 20)
 
     def test_a_backlog_has_paid_for_the_memory_of_its_dead_letters(self):
         self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
