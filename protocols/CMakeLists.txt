@@ -1,6 +1,6 @@
 warren_library(
   NAME protocols
-  SOURCES output_queue.cc socket_client.cc
+  SOURCES frame_budget.cc output_queue.cc socket_client.cc
   DEPS warren::base warren::broker_clients warren::net absl::any_invocable)
 
 warren_add_folders(amqp091 amqp091/testing stomp stream)

@@ -7,6 +7,7 @@
 #include "amqp/frame.h"
 #include "protocols/amqp091/channel.h"
 #include "protocols/amqp091/connection.h"
+#include "protocols/frame_budget.h"
 
 namespace warren::broker::amqp091 {
 namespace {
@@ -45,6 +46,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
 Connection::Taken Connection::OnFrames(const base::Bytes& bytes) {
   if (is_over_soon_) return {.consumed = bytes.size(), .wanted = 1};
   size_t at = 0;
+  FrameBudget budget(this);
   while (WantsToRead()) {
     const amqp::FrameResult result = amqp::ParseFrame(bytes.view().substr(at), FrameLimit());
     switch (result.status) {
@@ -56,6 +58,7 @@ Connection::Taken Connection::OnFrames(const base::Bytes& bytes) {
           return {.consumed = at, .wanted = 0};
         }
         at += result.size;
+        budget.Spend();
         continue;
       case FrameStatus::kTooLarge:
         Fail(amqp::Refuse(
@@ -169,8 +172,14 @@ void Connection::DrainBacklog(uint16_t number) {
   if (channel == nullptr || channel->IsBusy()) return;
   PendingFrames frames = std::exchange(channel->backlog(), {});
   if (channel->IsClosed()) RemoveClosedChannels();
-  while (!frames.empty() && state_ == State::kOpen) {
+  FrameBudget budget(this);
+  bool is_spent = false;
+  for (; !frames.empty() && state_ == State::kOpen; is_spent = budget.Spend()) {
     channel = FindChannel(number);
+    if (channel != nullptr && is_spent && !channel->IsBusy()) {
+      channel->backlog() = std::move(frames);
+      return AwaitQuota({.time = absl::Milliseconds(1)}, [this, number] { FlushLater(number); });
+    }
     // If the output is full, the channel continues after it was written: see OnWritten().
     if (channel != nullptr && (channel->IsBusy() || OutputIsFull())) {
       channel->backlog() = std::move(frames);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/text.h"
+#include "protocols/frame_budget.h"
 #include "protocols/stomp/session.h"
 
 namespace warren::broker::stomp {
@@ -76,6 +77,7 @@ bool Connection::WantsToRead() const {
 
 Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
   size_t at = 0;
+  FrameBudget budget(this);
   while (at < bytes.size() && !is_closing_ && WantsToRead()) {
     const uint64_t bytes_max =
         session_ == nullptr ? config_.first_frame_bytes_max : config_.frame_bytes_max;
@@ -87,6 +89,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
       platform().unfinished->End(&unfinished_);
       counted_bytes_ = 0;
       OnFrame(parser_.Take());
+      budget.Spend();
     } else if (result == FrameParser::Result::kHead && session_ != nullptr &&
                parser_.frame().command == "SEND") {
       NotePublisher();

@@ -86,14 +86,50 @@ class NeighboursTest(unittest.TestCase):
 
         await_that(lambda: quiet.take_all("failed"), "the letter arrives", TIMEOUT)
 
-    def test_many_connections_that_are_slow_to_route_take_turns_with_other_vhosts(self):
+    def connect_to_slow_vhost(self):
+        """Returns a client, and a key that takes milliseconds to reach the queue `q`."""
         self.node.ctl("add_vhost", "slow")
         self.node.ctl("set_permissions", "-p", "slow", self.node.login[0], ".*", ".*", ".*")
-        setup, quiet, key = self.node.client(vhost="slow"), self.node.client(), ".".join("a" * 127)
+        setup = self.node.client(vhost="slow")
         setup.ask("queue.declare", {"queue": "q"})
         for number in range(64):
             pattern = ".".join("a*"[number >> bit & 1] for bit in range(6)) + ".#.a" * 58
             setup.ask("queue.bind", {"queue": "q", "exchange": "amq.topic", "routing-key": pattern})
+        return setup, ".".join("a" * 127)
+
+    def length(self, client):
+        return client.ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"]
+
+    def test_messages_that_wait_for_their_turn_outlast_the_end_of_their_socket(self):
+        setup, key = self.connect_to_slow_vhost()
+        clients = [self.node.client(vhost="slow") for _ in range(5)]
+        self.node.group.freeze()
+        for client in clients:
+            for _ in range(20):
+                client.publish("amq.topic", key, b"")
+            client.connection.half_close()
+        self.node.group.thaw()
+        await_that(lambda: self.length(setup) == 100, "all messages arrive")
+
+    def test_many_cheap_requests_take_turns_with_other_vhosts(self):
+        setup, _ = self.connect_to_slow_vhost()
+        self.node.ctl("set_vhost_limits", "-p", "slow", '{"max-stored-bytes": 1000000000}')
+        quiet, clients = self.node.client(), [self.node.client(vhost="slow") for _ in range(50)]
+        self.node.group.freeze()  # So all requests arrive in one turn.
+        for client in clients:
+            for _ in range(2000):
+                client.say("basic.ack", {"delivery-tag": 0, "multiple": True})
+            client.publish("", "q", b"")
+        quiet.say("basic.qos", {"prefetch-count": 1})
+        setup.say("queue.declare", {"queue": "q", "passive": True})
+        self.node.group.thaw()
+
+        self.assertEqual(quiet.next(TIMEOUT).name, "basic.qos-ok")
+        self.assertLess(setup.next(TIMEOUT).fields["message-count"], 25)
+        await_that(lambda: self.length(setup) == 50, "all messages arrive")
+
+    def test_many_connections_that_are_slow_to_route_take_turns_with_other_vhosts(self):
+        (setup, key), quiet = self.connect_to_slow_vhost(), self.node.client()
         clients = [self.node.client(vhost="slow") for _ in range(60)]
         self.node.group.freeze()  # So all requests arrive in one turn.
         for client in clients:
@@ -104,10 +140,8 @@ class NeighboursTest(unittest.TestCase):
         for _ in range(10):
             quiet.ask("basic.qos", {"prefetch-count": 1})
 
-        routed = setup.ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"]
-        self.assertLess(routed, 2 * len(clients))
-        await_that(lambda: setup.ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"] == 180,
-                   "all messages arrive")
+        self.assertLess(self.length(setup), 2 * len(clients))
+        await_that(lambda: self.length(setup) == 180, "all messages arrive")
 
     def test_delayed_exchanges_cannot_multiply_a_message_without_limit(self):
         client = self.node.client()
