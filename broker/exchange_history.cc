@@ -1,6 +1,7 @@
 #include "broker/exchange_history.h"
 
 #include <deque>
+#include <memory>
 #include <utility>
 #include <variant>
 
@@ -10,35 +11,41 @@
 namespace warren::broker {
 namespace {
 
-constexpr int kReplayAttemptsMax = 100;  // Without progress.
+// Publishes the messages of a history as fast as the queue has room. Like all deliveries of the
+// history, this is not guaranteed: the rest is skipped if the vhost is full. Owns itself while it
+// waits; the handle also reports room when its queue is deleted.
+class Replay final : public QueuePublisher, public std::enable_shared_from_this<Replay> {
+ public:
+  Replay(std::shared_ptr<QueueHandle> handle, std::deque<RecentMessage> messages, QuotaMeter* meter)
+      : handle_(std::move(handle)), messages_(std::move(messages)), meter_(meter) {}
+  ~Replay() override { handle_->Forget(this); }
 
-// The messages of a history that a queue has not received yet.
-struct Replay {
-  QueuePointer queue;
-  std::deque<RecentMessage> messages;
-  QueueHandles* handles = nullptr;
-  QuotaMeter* meter = nullptr;
-  int attempts_left = kReplayAttemptsMax;
-};
-
-// Like all deliveries of the history, this is not guaranteed: the rest is skipped if the vhost is
-// full, or if the queue is unavailable.
-void ContinueReplay(Replay replay) {
-  const std::shared_ptr<QueueHandle> handle = replay.handles->Open(replay.queue);
-  for (; !replay.messages.empty(); replay.messages.pop_front()) {
-    RecentMessage& next = replay.messages.front();
-    const StoreDemand demand = DemandIn(*replay.queue, next.content.size());
-    if (!replay.meter->TryReserve(*replay.queue, demand, RateDemand())) return;
-    if (!handle->Publish(nullptr, {}, std::move(next.message), std::move(next.content))) break;
-    replay.attempts_left = kReplayAttemptsMax;
+  void Continue() {
+    const std::shared_ptr<Replay> alive = shared_from_this();
+    self_ = nullptr;
+    const cluster::Queue& queue = *handle_->queue();
+    for (; !messages_.empty(); messages_.pop_front(), has_reserved_ = false) {
+      RecentMessage& next = messages_.front();
+      if (!std::exchange(has_reserved_, true) &&
+          !meter_->TryReserve(queue, DemandIn(queue, next.content.size()), RateDemand()))
+        return;
+      if (!handle_->Publish(this, {}, std::move(next.message), std::move(next.content))) {
+        self_ = alive;
+        return;
+      }
+    }
   }
-  if (replay.messages.empty() || --replay.attempts_left == 0) return;
-  QueueHandles* const handles = replay.handles;
-  const cluster::GroupId group = replay.queue->group;
-  handles->CatchUp(group, [rest = std::move(replay)](CaughtUp result) mutable {
-    if (result == CaughtUp::kExecuted) ContinueReplay(std::move(rest));
-  });
-}
+  void OnRoom(QueueHandle&) override { Continue(); }
+  void OnOutcome(QueueHandle&, PublishTicket, PublishTicket, replication::PublishOutcome::Kind,
+                 queue::Refusal) override {}
+
+ private:
+  const std::shared_ptr<QueueHandle> handle_;
+  std::deque<RecentMessage> messages_;
+  QuotaMeter* const meter_;
+  bool has_reserved_ = false;  // For the first message.
+  std::shared_ptr<Replay> self_;
+};
 
 }  // namespace
 
@@ -67,14 +74,14 @@ void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& 
   const QueuePointer* queue = vhost->FindQueue(binding.destination);
   if (queue == nullptr) return;
   // Beyond the rates, the queue gets only the latest messages.
-  Replay replay{.queue = *queue, .messages = {}, .handles = handles, .meter = meter};
+  std::deque<RecentMessage> latest;
   for (auto each = messages->rbegin(); each != messages->rend(); ++each) {
-    const RateDemand rates = MessageDemand(replay.messages.size() % kCopiesPerMessage == 0 ? 1 : 0,
+    const RateDemand rates = MessageDemand(latest.size() % kCopiesPerMessage == 0 ? 1 : 0,
                                            each->content.size() / kCopiesPerMessage);
     if (!meter->TryReserve(**queue, StoreDemand(), rates)) break;
-    replay.messages.push_front(*each);
+    latest.push_front(*each);
   }
-  ContinueReplay(std::move(replay));
+  std::make_shared<Replay>(handles->Open(*queue), std::move(latest), meter)->Continue();
 }
 
 }  // namespace warren::broker
