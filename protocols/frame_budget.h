@@ -1,33 +1,50 @@
-// FrameBudget: keeps the many cheap requests of one vhost from delaying the others on a shard.
+// FrameBudget: keeps the requests of one vhost from delaying the other clients of a shard.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
+#include "absl/functional/any_invocable.h"
+
 #include "broker/clients/client_context.h"
+#include "broker/ports/lifetime.h"
 
 namespace warren::broker {
 
-// One read can have thousands of frames that no rate bounds, and a turn of the shard has hundreds
-// of reads. So all connections of a vhost with quotas share about a thousand frames in each turn.
-// Beyond that, each of them executes one frame, and continues in the next turn.
+// One read can have thousands of frames that no rate bounds, or one that takes milliseconds. And a
+// turn of the shard has hundreds of reads. So all connections of a vhost with quotas share a turn,
+// and so do all connections that have no vhost yet:
 //
-// Thread safety: the client's shard only. Lives on the stack while frames are executed.
+//   bytes    After about 100 kB, larger reads wait for a later turn, in order.
+//   frames   After about a thousand, each connection executes one frame in each turn.
+//
+// Thread safety: the client's shard only.
 class FrameBudget {
  public:
-  explicit FrameBudget(ClientContext* client)
-      : client_(client->quota() != nullptr && client->quota()->limits_publishers() ? client
-                                                                                   : nullptr) {}
+  // `wake` is called when is_waiting() has become false. Both must outlive this object.
+  FrameBudget(ClientContext* client, absl::AnyInvocable<void()>* wake)
+      : client_(client), wake_(wake) {}
 
+  // Call before the frames of a read. If it returns false, offer the same bytes again later.
+  bool Admits(size_t bytes);
+  bool is_waiting() const { return state_ == State::kWaiting; }
   // Call after each frame. Returns true if it has paused the client until the end of the turn.
-  bool Spend() { return client_ != nullptr && SpendLimited(); }
+  bool Spend() { return is_limited_ && SpendLimited(); }
 
  private:
+  enum class State : uint8_t { kIdle, kWaiting, kAdmitted };
+  // The accounts in RouteTurns. That of routing is the name of the vhost alone.
+  std::string Account(char kind) const { return client_->vhost() + '\0' + kind; }
   bool SpendLimited();
 
-  ClientContext* const client_;  // Null: there is no limit.
-  std::string account_;          // In RouteTurns.
-  uint64_t frames_ = 0;
+  ClientContext* const client_;
+  absl::AnyInvocable<void()>* const wake_;
+  std::string frames_account_;  // Like is_limited_, as of the latest read.
+  bool is_limited_ = false;
+  State state_ = State::kIdle;
+  uint8_t uncounted_frames_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker

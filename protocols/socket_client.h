@@ -11,6 +11,7 @@
 
 #include "broker/clients/client_context.h"
 #include "net/conversation.h"
+#include "protocols/frame_budget.h"
 #include "protocols/output_queue.h"
 
 namespace warren::broker {
@@ -55,6 +56,15 @@ class SocketClient : public net::Conversation, public ClientContext {
   virtual void ResumeDeliveries();   // TakesMessages() has become true.
 
   void Wake() final { wake_(); }
+  bool IsPaused() const { return ClientContext::IsPaused() || budget_.is_waiting(); }
+  // Call first in OnBytes(). If it returns false, no byte may be consumed.
+  bool HasTurnFor(size_t bytes) {
+    if (budget_.Admits(bytes)) return true;
+    NoteInput(0, bytes);
+    return false;
+  }
+  bool SpendFrame() { return budget_.Spend(); }
+  uint64_t all_output_bytes() const { return sent_bytes_ + output_.size(); }
   void BeginFlush() {
     is_dirty_ = false;
     ChargeBuffers();
@@ -95,6 +105,7 @@ class SocketClient : public net::Conversation, public ClientContext {
   void AbortIfOverQuota();
 
   absl::AnyInvocable<void()> wake_;
+  FrameBudget budget_{this, &wake_};
   OutputQueue output_;
   size_t unwritten_ = 0;  // Taken, and not written yet.
   size_t kept_input_ = 0;

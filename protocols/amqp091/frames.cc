@@ -7,7 +7,6 @@
 #include "amqp/frame.h"
 #include "protocols/amqp091/channel.h"
 #include "protocols/amqp091/connection.h"
-#include "protocols/frame_budget.h"
 
 namespace warren::broker::amqp091 {
 namespace {
@@ -38,6 +37,7 @@ bool IsConnectionClose(const amqp::FrameView& frame) {
 }  // namespace
 
 Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
+  if (!HasTurnFor(bytes.size())) return {.consumed = 0, .wanted = 0};
   const Taken taken = state_ == State::kHeader ? OnProtocolHeader(bytes) : OnFrames(bytes);
   NoteInput(taken.consumed, bytes.size() - taken.consumed + taken.wanted);
   return taken;
@@ -46,7 +46,6 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
 Connection::Taken Connection::OnFrames(const base::Bytes& bytes) {
   if (is_over_soon_) return {.consumed = bytes.size(), .wanted = 1};
   size_t at = 0;
-  FrameBudget budget(this);
   while (WantsToRead()) {
     const amqp::FrameResult result = amqp::ParseFrame(bytes.view().substr(at), FrameLimit());
     switch (result.status) {
@@ -58,7 +57,7 @@ Connection::Taken Connection::OnFrames(const base::Bytes& bytes) {
           return {.consumed = at, .wanted = 0};
         }
         at += result.size;
-        budget.Spend();
+        SpendFrame();
         continue;
       case FrameStatus::kTooLarge:
         Fail(amqp::Refuse(
@@ -172,9 +171,8 @@ void Connection::DrainBacklog(uint16_t number) {
   if (channel == nullptr || channel->IsBusy()) return;
   PendingFrames frames = std::exchange(channel->backlog(), {});
   if (channel->IsClosed()) RemoveClosedChannels();
-  FrameBudget budget(this);
   bool is_spent = false;
-  for (; !frames.empty() && state_ == State::kOpen; is_spent = budget.Spend()) {
+  for (; !frames.empty() && state_ == State::kOpen; is_spent = SpendFrame()) {
     channel = FindChannel(number);
     if (channel != nullptr && is_spent && !channel->IsBusy()) {
       channel->backlog() = std::move(frames);

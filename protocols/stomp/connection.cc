@@ -10,7 +10,6 @@
 #include "absl/strings/str_split.h"
 
 #include "base/text.h"
-#include "protocols/frame_budget.h"
 #include "protocols/stomp/session.h"
 
 namespace warren::broker::stomp {
@@ -76,8 +75,8 @@ bool Connection::WantsToRead() const {
 }
 
 Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
+  if (!is_closing_ && !HasTurnFor(bytes.size())) return {.consumed = 0, .wanted = 0};
   size_t at = 0;
-  FrameBudget budget(this);
   while (at < bytes.size() && !is_closing_ && WantsToRead()) {
     const uint64_t bytes_max =
         session_ == nullptr ? config_.first_frame_bytes_max : config_.frame_bytes_max;
@@ -89,7 +88,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
       platform().unfinished->End(&unfinished_);
       counted_bytes_ = 0;
       OnFrame(parser_.Take());
-      budget.Spend();
+      SpendFrame();
     } else if (result == FrameParser::Result::kHead && session_ != nullptr &&
                parser_.frame().command == "SEND") {
       NotePublisher();
@@ -202,6 +201,9 @@ void Connection::Flush() {
 
 void Connection::Report(std::string_view message, std::string_view detail,
                         const std::string& headers) {
+  constexpr uint64_t kBytesBeforeLoginMax = 4 << 10;  // No quota bounds this output.
+  if (session_ == nullptr && all_output_bytes() > kBytesBeforeLoginMax)
+    return Fail(message, amqp::Refuse(ReplyCode::kCommandInvalid, detail), headers);
   Send(ErrorHead(message, headers), base::Bytes::Copy(absl::StrCat(base::Text(detail), "\n")));
 }
 

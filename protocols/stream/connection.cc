@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/wire.h"
-#include "protocols/frame_budget.h"
 #include "protocols/stream/session.h"
 
 namespace warren::broker::stream_protocol {
@@ -86,8 +85,8 @@ bool Connection::WantsToRead() const {
 }
 
 Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
+  if (!HasTurnFor(bytes.size())) return {.consumed = 0, .wanted = 0};
   Taken taken = {.consumed = 0, .wanted = 0};
-  FrameBudget budget(this);
   while (taken.consumed < bytes.size() && WantsToRead()) {
     const std::string_view rest = bytes.view().substr(taken.consumed);
     const uint32_t limit = LimitOfFrame(rest);
@@ -116,7 +115,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
         CountUnfinished(parsed.frame.fields.size());
       }
       taken.consumed += parsed.size;
-      budget.Spend();
+      SpendFrame();
     }
   }
   NoteInput(taken.consumed, bytes.size() - taken.consumed + taken.wanted + waiting_frame_.size());

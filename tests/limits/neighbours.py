@@ -128,6 +128,20 @@ class NeighboursTest(unittest.TestCase):
         self.assertLess(setup.next(TIMEOUT).fields["message-count"], 25)
         await_that(lambda: self.length(setup) == 50, "all messages arrive")
 
+    def test_large_frames_take_turns_with_other_vhosts(self):
+        setup, _ = self.connect_to_slow_vhost()
+        self.node.ctl("set_vhost_limits", "-p", "slow", '{"max-stored-bytes": 1000000000}')
+        clients = [self.node.client(vhost="slow") for _ in range(50)]
+        self.node.group.freeze()
+        for client in clients:
+            client.publish("", "nowhere", b"", headers={"h": Value("S", "x" * 60_000)})
+            client.publish("", "q", b"")
+        setup.say("queue.declare", {"queue": "q", "passive": True})
+        self.node.group.thaw()
+
+        self.assertLess(setup.next(TIMEOUT).fields["message-count"], 25)
+        await_that(lambda: self.length(setup) == 50, "all messages arrive")
+
     def test_many_connections_that_are_slow_to_route_take_turns_with_other_vhosts(self):
         (setup, key), quiet = self.connect_to_slow_vhost(), self.node.client()
         clients = [self.node.client(vhost="slow") for _ in range(60)]
