@@ -101,10 +101,16 @@ class WebSocket final : public Conversation {
     std::string_view rest = bytes.view();
     if (handshake_ != nullptr && !is_over_) rest.remove_prefix(OnRequestBytes(rest));
     size_t wanted = 1;
+    // The inner conversation cannot limit pings and empty frames, because it never sees them.
+    constexpr size_t kEmptyFramesMax = 1000;
+    size_t empty_frames = 0;
     while (inner_ != nullptr && !rest.empty() && WantsToRead()) {
-      const size_t consumed = payload_left_ > 0 ? OnPayload(rest) : OnFrame(rest, &wanted);
+      const bool is_head = payload_left_ == 0;
+      const size_t consumed = is_head ? OnFrame(rest, &wanted) : OnPayload(rest);
       if (consumed == 0) break;
       rest.remove_prefix(consumed);
+      if (is_head && payload_left_ == 0 && !is_over_ && ++empty_frames > kEmptyFramesMax)
+        Close(kProtocolError);
     }
     if (IsOver()) return {.consumed = bytes.size()};
     return {.consumed = bytes.size() - rest.size(), .wanted = WantsToRead() ? wanted : 0};

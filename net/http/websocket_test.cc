@@ -116,6 +116,14 @@ TEST_F(WebSocketTest, PingIsAnsweredBetweenFragments) {
             "\x8a\x01p\x81\x05hello");
 }
 
+TEST_F(WebSocketTest, FloodOfPingsIsAProtocolError) {
+  Open();
+  std::string pings;
+  for (int i = 0; i < 2000; ++i) pings += Masked('\x89', "");
+  socket_->OnBytes(base::Bytes::Copy(pings));
+  EXPECT_EQ(Send(""), "\x88\x02\x03\xea");
+}
+
 TEST_F(WebSocketTest, MessageThatIsNotUtf8IsBinary) {
   Open();
   EXPECT_EQ(Send(Masked('\x82', "\xff")), "\x82\x01\xff");
