@@ -15,7 +15,14 @@ bool FrameBudget::Admits(size_t bytes) {
                 (client_->quota() != nullptr && client_->quota()->limits_publishers());
   if (!is_limited_) return true;
   frames_account_ = Account('f');
-  if (was_admitted || bytes < RouteTurns::kSlowSteps) return true;
+  if (was_admitted) return true;
+  // One read of a WebSocket has many small inputs.
+  constexpr size_t kBytesPerInput = 16;
+  constexpr size_t kLoginBytes = 16 << 10;
+  uncounted_bytes_ += bytes + kBytesPerInput;
+  if (uncounted_bytes_ < (client_->vhost().empty() ? kLoginBytes : RouteTurns::kSlowSteps))
+    return true;
+  bytes = std::exchange(uncounted_bytes_, 0);
   RouteTurns& turns = client_->platform().router->turns();
   const std::string account = Account('b');
   if (!turns.MustWait(account)) {

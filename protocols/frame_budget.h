@@ -16,7 +16,8 @@ namespace warren::broker {
 // turn of the shard has hundreds of reads. So all connections of a vhost with quotas share a turn,
 // and so do all connections that have no vhost yet:
 //
-//   bytes    After about 100 kB, larger reads wait for a later turn, in order.
+//   bytes    After about 100 kB, connections wait for a later turn, in order. Each may read a
+//            little between two waits, and before the first one enough for its login.
 //   frames   After about a thousand, each connection executes one frame in each turn.
 //
 // Thread safety: the client's shard only.
@@ -44,6 +45,7 @@ class FrameBudget {
   bool is_limited_ = false;
   State state_ = State::kIdle;
   uint8_t uncounted_frames_ = 0;
+  size_t uncounted_bytes_ = 0;
   Lifetime lifetime_;
 };
 

@@ -18,6 +18,7 @@ void SocketClient::TakeOutput(base::BytesChain* out, size_t /*bytes_max*/) {
   unwritten_ += output_.size();
   sent_bytes_ += output_.size();
   output_.MoveTo(out);
+  if (!has_entered()) AbortIfOverQuota();
 }
 
 void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
@@ -41,12 +42,16 @@ void SocketClient::OnBuffersChanged(size_t bytes) {
 // The client is too slow for its buffers. A regular close would wait behind them. Links within
 // this process have no local port, and limit their own memory.
 void SocketClient::AbortIfOverQuota() {
-  if (is_aborted_ || buffers_.bytes() == 0 || peer().local_port == 0) return;
-  if (!buffers_.IsFarBeyondMemory()) return;
+  constexpr uint64_t kBytesBeforeLoginMax = 64 << 10;  // No quota bounds these answers.
+  if (is_aborted_ || peer().local_port == 0) return;
+  const bool is_over = has_entered() ? buffers_.bytes() > 0 && buffers_.IsFarBeyondMemory()
+                                     : sent_bytes_ + output_.size() > kBytesBeforeLoginMax;
+  if (!is_over) return;
   is_aborted_ = true;
   platform().registry->OnConnectionError(
-      *this,
-      amqp::Refuse(amqp::ReplyCode::kResourceError, quota()->WhyStopped(Quota::kMemoryBytes)));
+      *this, amqp::Refuse(amqp::ReplyCode::kResourceError,
+                          has_entered() ? quota()->WhyStopped(Quota::kMemoryBytes)
+                                        : "too many requests before the login"));
   Wake();
 }
 

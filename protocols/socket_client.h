@@ -64,7 +64,6 @@ class SocketClient : public net::Conversation, public ClientContext {
     return false;
   }
   bool SpendFrame() { return budget_.Spend(); }
-  uint64_t all_output_bytes() const { return sent_bytes_ + output_.size(); }
   void BeginFlush() {
     is_dirty_ = false;
     ChargeBuffers();

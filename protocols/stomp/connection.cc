@@ -201,9 +201,6 @@ void Connection::Flush() {
 
 void Connection::Report(std::string_view message, std::string_view detail,
                         const std::string& headers) {
-  constexpr uint64_t kBytesBeforeLoginMax = 4 << 10;  // No quota bounds this output.
-  if (session_ == nullptr && all_output_bytes() > kBytesBeforeLoginMax)
-    return Fail(message, amqp::Refuse(ReplyCode::kCommandInvalid, detail), headers);
   Send(ErrorHead(message, headers), base::Bytes::Copy(absl::StrCat(base::Text(detail), "\n")));
 }
 

@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import socket
 import unittest
 
 from tests.harness.amqp.wire import Value
@@ -127,6 +128,12 @@ class NeighboursTest(unittest.TestCase):
         self.assertEqual(quiet.next(TIMEOUT).name, "basic.qos-ok")
         self.assertLess(setup.next(TIMEOUT).fields["message-count"], 25)
         await_that(lambda: self.length(setup) == 50, "all messages arrive")
+
+    def test_a_client_that_asks_without_end_before_its_login_is_closed(self):
+        close = b"\x01\0\0\0\0\0\x0b\0\x0a\0\x32\0\xc8\0\0\0\0\0\xce"  # connection.close
+        with socket.create_connection(("127.0.0.1", self.node.port)) as client:
+            client.sendall(b"AMQP\0\0\x09\x01" + close * 8000)
+            self.node.await_log("too many requests before the login")
 
     def test_large_frames_take_turns_with_other_vhosts(self):
         setup, _ = self.connect_to_slow_vhost()
