@@ -106,10 +106,13 @@ class WebSocket final : public Conversation {
     size_t empty_frames = 0;
     while (inner_ != nullptr && !rest.empty() && WantsToRead()) {
       const bool is_head = payload_left_ == 0;
+      const bool was_fragmented = is_fragmented_;
       const size_t consumed = is_head ? OnFrame(rest, &wanted) : OnPayload(rest);
       if (consumed == 0) break;
       rest.remove_prefix(consumed);
-      if (is_head && payload_left_ == 0 && !is_over_ && ++empty_frames > kEmptyFramesMax)
+      const bool ends_message = was_fragmented && !is_fragmented_;
+      if (is_head && payload_left_ == 0 && !ends_message && !is_over_ &&
+          ++empty_frames > kEmptyFramesMax)
         Close(kProtocolError);
     }
     if (IsOver()) return {.consumed = bytes.size()};

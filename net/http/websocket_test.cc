@@ -124,6 +124,14 @@ TEST_F(WebSocketTest, FloodOfPingsIsAProtocolError) {
   EXPECT_EQ(Send(""), "\x88\x02\x03\xea");
 }
 
+TEST_F(WebSocketTest, ManyMessagesMayEndWithAnEmptyFragment) {
+  Open();
+  std::string frames;
+  for (int i = 0; i < 2000; ++i) frames += Masked('\x01', "x") + Masked('\x80', "");
+  socket_->OnBytes(base::Bytes::Copy(frames));
+  EXPECT_FALSE(socket_->IsOver());
+}
+
 TEST_F(WebSocketTest, MessageThatIsNotUtf8IsBinary) {
   Open();
   EXPECT_EQ(Send(Masked('\x82', "\xff")), "\x82\x01\xff");
