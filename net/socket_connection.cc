@@ -320,7 +320,8 @@ void SocketConnection::Write() {
       out_ = out_.Slice(result.bytes, out_.size() - result.bytes);
     }
   }
-  if (written == 0) return;
+  // The conversation must learn of a full socket even if no byte was written.
+  if (written == 0 && !waits_for_writing_) return;
   // The rest is written in a later turn, when the socket is writable. At the limit of a turn, the
   // conversation may have more although `out_` is empty.
   if (!out_.empty() || written >= kWriteBytesMax) waits_for_writing_ = true;
