@@ -323,8 +323,13 @@ void SocketConnection::Write() {
   // The conversation must learn of a full socket even if no byte was written.
   if (written == 0 && !waits_for_writing_) return;
   // The rest is written in a later turn, when the socket is writable. At the limit of a turn, the
-  // conversation may have more although `out_` is empty.
-  if (!out_.empty() || written >= kWriteBytesMax) waits_for_writing_ = true;
+  // conversation may have more although `out_` is empty; the next write then tells it of a full
+  // socket.
+  if (!out_.empty()) {
+    waits_for_writing_ = true;
+  } else if (written >= kWriteBytesMax) {
+    WantsAttention();
+  }
   shard_->counters_.sent_bytes.fetch_add(written, std::memory_order_relaxed);
   conversation_->OnWritten(written, out_.size());
 }
