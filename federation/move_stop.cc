@@ -114,9 +114,10 @@ void MoveStop::AwaitSuccessor() {
   const bool is_useless = link_.has_lost_destination() && !MustTakeRest();
   const bool must_cancel =
       handover.HasSuccessor() || !ExpectsSuccessor() || lacks_lock || is_useless;
+  is_overtaken_ = is_overtaken_ || handover.HasSubscribedSuccessor();
   if (!has_cancelled_ || WaitsForRoomBeforeSuccessor()) moved_at_ = now;
   if (must_cancel && !std::exchange(has_cancelled_, true)) look_pause_ = kLookPauseMin;
-  if (handover.HasSubscribedSuccessor()) link_.transfer->OnOvertaken();
+  if (is_overtaken_) link_.transfer->OnOvertaken();
   link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
   const bool is_done =
       has_cancelled_ && (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
@@ -131,7 +132,7 @@ void MoveStop::AwaitSuccessor() {
 // The successor has newer messages, and could not move them either. Messages that the destination
 // has refused for their content have lost their place already.
 bool MoveStop::WaitsForRoomBeforeSuccessor() const {
-  if (!can_be_followed_ || !link_.handover->HasSubscribedSuccessor()) return false;
+  if (!can_be_followed_ || !is_overtaken_) return false;
   links::LinkStatus status;
   link_.transfer->Describe(&status);
   return status.held_messages > status.isolated_messages &&

@@ -75,6 +75,7 @@ class MoveStop {
   bool awaits_successor_ = false;
   bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
   bool has_cancelled_ = false;
+  bool is_overtaken_ = false;     // A successor has subscribed, even if it has ended since.
   base::MonotonicTime moved_at_;  // Or when the link last had a good reason not to move.
   absl::Duration look_pause_;     // It grows while no message moves.
 

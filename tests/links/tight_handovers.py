@@ -90,10 +90,16 @@ class RabbitMqTest(MoveTest):
             self.take_all()
 
     def test_a_link_that_returns_to_its_node_during_an_alarm(self):
+        self.check_return("classic")
+
+    def test_the_link_of_a_quorum_queue_returns_too(self):
+        self.check_return("quorum")
+
+    def check_return(self, kind):
         nodes = self.enterContext(Cluster("abc"))
         self.new = nodes["a"]
         self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
-        self.start("classic")
+        self.start(kind)
         await_that(lambda: len(self.new.rows("list_queues", "members")[0]["members"]) == 3, "mirrors")
         nodes.await_votes()
         home = nodes[self.new.rows("federation_status", "node")[0]["node"].removeprefix("warren@")]
