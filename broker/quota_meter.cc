@@ -211,7 +211,8 @@ bool QuotaMeter::TryReserve(const cluster::Queue& queue, StoreDemand demand,
                             const RateDemand& rates) {
   const std::shared_ptr<VhostQuota> quota = platform_.quotas->Find(queue.vhost);
   if (quota == nullptr || !quota->limits_publishers()) return true;
-  if (rates != RateDemand() && quota->IsFarBeyondRates()) return false;
+  const bool pays_rates = std::ranges::any_of(rates, [](uint64_t each) { return each > 0; });
+  if (pays_rates && quota->IsFarBeyondRates()) return false;
   QuotaCharge reserved;
   if (demand.bytes > 0 && quota->Reserve(demand, Overdraft::kNone, &reserved)) return false;
   quota->Charge(rates);
