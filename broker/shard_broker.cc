@@ -180,7 +180,7 @@ void ShardBroker::Begin(Shard* shard) {
   shard_ = shard;
   topology_ = std::make_unique<TopologyReader>(shared_->publisher);
   router_ = std::make_unique<MessageRouter>(shared_->node->identity().node, recorder_.get());
-  router_->turns().Begin([this](RouteTurns::Task task) { Defer(std::move(task)); });
+  router_->turns().Begin([this](VhostTurns::Task task) { Defer(std::move(task)); });
   QueueHandleConfig handles = shared_->config->handles;
   handles_ = std::make_unique<SessionHandles>(
       handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },

@@ -14,24 +14,23 @@ bool FrameBudget::Admits(size_t bytes) {
   is_limited_ = client_->vhost().empty() ||
                 (client_->quota() != nullptr && client_->quota()->limits_publishers());
   if (!is_limited_) return true;
-  frames_account_ = Account('f');
   if (was_admitted) return true;
   // One read of a WebSocket has many small inputs.
   constexpr size_t kBytesPerInput = 16;
   constexpr size_t kLoginBytes = 16 << 10;
   uncounted_bytes_ += bytes + kBytesPerInput;
-  if (uncounted_bytes_ < (client_->vhost().empty() ? kLoginBytes : RouteTurns::kSlowSteps))
+  if (uncounted_bytes_ < (client_->vhost().empty() ? kLoginBytes : VhostTurns::kSlowSteps))
     return true;
   bytes = std::exchange(uncounted_bytes_, 0);
-  RouteTurns& turns = client_->platform().router->turns();
-  const std::string account = Account('b');
-  if (!turns.MustWait(account)) {
-    turns.Count(account, bytes);
+  VhostTurns& turns = client_->platform().router->turns().bytes;
+  const std::string& vhost = client_->vhost();
+  if (!turns.MustWait(vhost)) {
+    turns.Count(vhost, bytes);
     return true;
   }
   state_ = State::kWaiting;
-  turns.Wait(account, lifetime_.Guard([this, &turns, account, bytes] {
-    turns.Count(account, bytes);
+  turns.Wait(vhost, lifetime_.Guard([this, &turns, vhost, bytes] {
+    turns.Count(vhost, bytes);
     state_ = State::kAdmitted;
     (*wake_)();
   }));
@@ -40,12 +39,12 @@ bool FrameBudget::Admits(size_t bytes) {
 
 bool FrameBudget::SpendLimited() {
   constexpr uint8_t kFramesPerCount = 10;
-  RouteTurns& turns = client_->platform().router->turns();
+  VhostTurns& turns = client_->platform().router->turns().frames;
   if (++uncounted_frames_ == kFramesPerCount) {
     uncounted_frames_ = 0;
-    turns.Count(frames_account_, RouteTurns::kSlowSteps);
+    turns.Count(client_->vhost(), VhostTurns::kSlowSteps);
   }
-  if (!turns.MustWait(frames_account_)) return false;
+  if (!turns.MustWait(client_->vhost())) return false;
   *client_->route_steps() += kRouteStepsPerTurn + 1;
   return true;
 }

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "absl/functional/any_invocable.h"
 
@@ -35,14 +34,11 @@ class FrameBudget {
 
  private:
   enum class State : uint8_t { kIdle, kWaiting, kAdmitted };
-  // The accounts in RouteTurns. That of routing is the name of the vhost alone.
-  std::string Account(char kind) const { return client_->vhost() + '\0' + kind; }
   bool SpendLimited();
 
   ClientContext* const client_;
   absl::AnyInvocable<void()>* const wake_;
-  std::string frames_account_;  // Like is_limited_, as of the latest read.
-  bool is_limited_ = false;
+  bool is_limited_ = false;  // As of the latest read.
   State state_ = State::kIdle;
   uint8_t uncounted_frames_ = 0;
   size_t uncounted_bytes_ = 0;

@@ -15,7 +15,7 @@
 #include "base/bytes_chain.h"
 #include "broker/messages/message.h"
 #include "broker/publishing/exchange_traffic.h"
-#include "broker/publishing/route_turns.h"
+#include "broker/publishing/vhost_turns.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/route_buffer.h"
 #include "broker/topology/topology.h"
@@ -84,7 +84,7 @@ class MessageRouter {
 
   // The messages published to each exchange, counted by the publishers.
   ExchangeCounters& counters() { return counters_; }
-  RouteTurns& turns() { return turns_; }  // Used by clients.
+  ShardTurns& turns() { return turns_; }  // Used by clients.
 
  private:
   using Exchanges = std::span<const ExchangeView* const>;
@@ -99,7 +99,7 @@ class MessageRouter {
   uint64_t messages_ = 0;  // Number of routed messages. Random exchanges hash it.
   RouteBuffer buffer_;
   ExchangeCounters counters_;
-  RouteTurns turns_;
+  ShardTurns turns_;
 };
 
 }  // namespace warren::broker

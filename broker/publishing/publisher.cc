@@ -106,7 +106,7 @@ Publisher::~Publisher() {
 
 Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept) {
   listener_->BeforePublishing();
-  if (RouteTurns& turns = sender_.platform->router->turns();
+  if (VhostTurns& turns = sender_.platform->router->turns().routing;
       turns.MustWait(sender_.client->vhost())) {
     state_ = State::kAwaitsAccess;
     turns.Wait(sender_.client->vhost(), lifetime_.Guard([this] {
@@ -267,7 +267,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
   Counters& counters = *sender_.counters;
   ExchangeTraffic& traffic = *exchange_.traffic;
   *sender_.route_steps += routed.steps;
-  platform.router->turns().Count(exchange_.vhost->record().name, routed.steps);
+  platform.router->turns().routing.Count(exchange_.vhost->record().name, routed.steps);
   counters.routed += queues;
   ++traffic.published;
   traffic.routed += queues;

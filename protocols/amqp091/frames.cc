@@ -158,7 +158,8 @@ bool Connection::OnChannelFrame(const amqp::FrameView& frame, std::string_view w
   } else {
     OnContentFrame(channel, frame, chunk);
     // The end of the socket would drop a message that waits for its turn, and the frames behind it.
-    if (platform().router->turns().MustWait(vhost()) && (channel = FindChannel(frame.channel)))
+    if (platform().router->turns().routing.MustWait(vhost()) &&
+        (channel = FindChannel(frame.channel)))
       is_stuck_ = channel->publisher().state() == Publisher::State::kAwaitsAccess;
   }
   return true;

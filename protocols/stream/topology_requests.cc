@@ -247,7 +247,7 @@ void Session::AnswerMetadata(const MetadataAnswers& answers) {
 // ---- The partitions of super streams ------------------------------------------------------------
 
 bool Session::HasTurnToRoute() {
-  RouteTurns& turns = platform_.router->turns();
+  VhostTurns& turns = platform_.router->turns().routing;
   if (!turns.MustWait(connection_.vhost())) return true;
   turns.Wait(connection_.vhost(), lifetime_.Guard([this] { connection_.Retry(); }));
   return false;
@@ -255,7 +255,7 @@ bool Session::HasTurnToRoute() {
 
 void Session::CountRouteSteps(uint64_t steps) {
   *connection_.route_steps() += steps;
-  platform_.router->turns().Count(connection_.vhost(), steps);
+  platform_.router->turns().routing.Count(connection_.vhost(), steps);
 }
 
 bool Session::On(const Route& request) {

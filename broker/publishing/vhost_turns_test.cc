@@ -1,4 +1,4 @@
-#include "broker/publishing/route_turns.h"
+#include "broker/publishing/vhost_turns.h"
 
 #include <utility>
 #include <vector>
@@ -13,13 +13,13 @@ namespace {
 
 using ::testing::ElementsAre;
 
-class RouteTurnsTest : public ::testing::Test {
+class VhostTurnsTest : public ::testing::Test {
  protected:
-  RouteTurnsTest() {
-    turns_.Begin([this](RouteTurns::Task task) { posted_.push_back(std::move(task)); });
+  VhostTurnsTest() {
+    turns_.Begin([this](VhostTurns::Task task) { posted_.push_back(std::move(task)); });
   }
   void NextTurn() {
-    for (RouteTurns::Task& task : std::exchange(posted_, {})) task();
+    for (VhostTurns::Task& task : std::exchange(posted_, {})) task();
   }
   void Route(int number, uint64_t steps) {
     if (turns_.MustWait("slow")) return turns_.Wait("slow", [=, this] { Route(number, steps); });
@@ -27,12 +27,12 @@ class RouteTurnsTest : public ::testing::Test {
     routed_.push_back(number);
   }
 
-  RouteTurns turns_;
-  std::vector<RouteTurns::Task> posted_;
+  VhostTurns turns_;
+  std::vector<VhostTurns::Task> posted_;
   std::vector<int> routed_;
 };
 
-TEST_F(RouteTurnsTest, RequestsOfOneVhostShareATurnInOrder) {
+TEST_F(VhostTurnsTest, RequestsOfOneVhostShareATurnInOrder) {
   Route(1, kRouteStepsMax);
   Route(2, 1);
   Route(3, kRouteStepsMax);
@@ -49,8 +49,8 @@ TEST_F(RouteTurnsTest, RequestsOfOneVhostShareATurnInOrder) {
   EXPECT_TRUE(posted_.empty());
 }
 
-TEST_F(RouteTurnsTest, CheapRoutingNeverWaits) {
-  for (int i = 0; i < 1000; ++i) Route(i, RouteTurns::kSlowSteps - 1);
+TEST_F(VhostTurnsTest, CheapRoutingNeverWaits) {
+  for (int i = 0; i < 1000; ++i) Route(i, VhostTurns::kSlowSteps - 1);
   EXPECT_EQ(routed_.size(), 1000u);
   EXPECT_TRUE(posted_.empty());
 }

@@ -1,4 +1,4 @@
-// RouteTurns: keeps the slow routing of one vhost from delaying the other clients of a shard.
+// VhostTurns: keeps the work of one vhost from delaying the other clients of a shard.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +17,10 @@ namespace warren::broker {
 // number.
 //
 // Thread safety: its shard only. Must outlive the tasks that it posts.
-class RouteTurns {
+class VhostTurns {
  public:
   using Task = absl::AnyInvocable<void()>;
-  // Cheaper routing takes less time than the rest of a request, and does not count.
+  // Cheaper work takes less time than the rest of a request, and does not count.
   static constexpr uint64_t kSlowSteps = 1000;
 
   // `post` runs a task in a later turn. No request waits before this call.
@@ -46,6 +46,16 @@ class RouteTurns {
 
   std::function<void(Task)> post_;
   Vhosts busy_;  // One call of BeginTurn() is posted for each.
+};
+
+// Each kind of work has its own steps.
+struct ShardTurns {
+  void Begin(const std::function<void(VhostTurns::Task)>& post) {
+    for (VhostTurns* each : {&routing, &bytes, &frames}) each->Begin(post);
+  }
+  VhostTurns routing;
+  VhostTurns bytes;  // See FrameBudget.
+  VhostTurns frames;
 };
 
 }  // namespace warren::broker
