@@ -132,7 +132,7 @@ class ShardBroker::History final : public HistoryRecorder {
     ShardBroker* const target = shared_->shards[shard];
     shared_->node->Post(shard, [target, exchange, message = message, pending = std::move(pending),
                                 bytes](Shard&) mutable {
-      target->history_.Note(*exchange, std::move(message));
+      target->history_->Note(*exchange, std::move(message));
       *pending -= bytes;
     });
   }
@@ -323,6 +323,7 @@ void ShardBroker::Tick() {
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
   shared_->reconciler->Tick();
+  history_->Tick();
   resource_monitor_->Tick(shard_->Now());
   count_exchange_->Tick();
   sites_->Tick();
@@ -428,7 +429,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   // Dead letters also wait for the end of a switchover.
   if (before->HasRestores() || before->site().version != followed_->site().version)
     OnAllShards([](ShardBroker& each) { each.dead_letters_.OnRestoreProgress(); });
-  history_.OnChanges(*topology_->Current(), changes, handles_.get(), quota_meter_.get());
+  history_->OnChanges(*topology_->Current(), changes);
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());
   auto news = std::make_shared<std::vector<cluster::Change>>();
   for (const cluster::Change& change : changes) {

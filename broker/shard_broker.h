@@ -253,7 +253,7 @@ class ShardBroker {
   std::string why_fenced_;      // See SiteContext::fence.
 
   // The tasks of the node, which run only on the catalog's shard.
-  ExchangeHistory history_;
+  std::unique_ptr<ExchangeHistory> history_;
   // The topology of the last FollowCatalog().
   std::shared_ptr<const Topology> followed_ = Topology::Empty();
   std::unique_ptr<CountExchange> count_exchange_;

@@ -22,6 +22,11 @@ void ShardBroker::BeginQuotas() {
             return catalog == nullptr ? SIZE_MAX : catalog->state().members().size();
           },
       .reports = reports});
+  history_ =
+      std::make_unique<ExchangeHistory>(ExchangeHistory::Platform{.handles = handles_.get(),
+                                                                  .quotas = &shared_->quotas,
+                                                                  .meter = quota_meter_.get(),
+                                                                  .log = logger_});
   platform_.quotas = &shared_->quotas;
   platform_.keep_until_measured = [this](cluster::GroupId group, QuotaCharge&& reserved) {
     quota_meter_->KeepUntilMeasured(group, std::move(reserved));

@@ -43,6 +43,11 @@ const std::deque<RecentMessage>* RecentHistory::Find(std::string_view vhost,
   return &found->second.messages;
 }
 
+size_t RecentHistory::BytesOf(std::string_view vhost, std::string_view exchange) const {
+  const auto found = histories_.find(Name(vhost, exchange));
+  return found == histories_.end() ? 0 : found->second.bytes;
+}
+
 void RecentHistory::Forget(std::string_view vhost, std::string_view exchange) {
   const auto found = histories_.find(Name(vhost, exchange));
   if (found == histories_.end()) return;

@@ -39,6 +39,7 @@ class RecentHistory {
             RecentMessage message);
   // Returns null if there are no messages.
   const std::deque<RecentMessage>* Find(std::string_view vhost, std::string_view exchange) const;
+  size_t BytesOf(std::string_view vhost, std::string_view exchange) const;
   // Call when the exchange was deleted.
   void Forget(std::string_view vhost, std::string_view exchange);
 

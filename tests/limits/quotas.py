@@ -273,32 +273,61 @@ class QuotasTest(QuotaCase):
                    "the messages arrive")
         self.assertGreaterEqual(time.monotonic() - began, 0.99)  # They count as 20, and 10 pass at once.
 
-    def bind_to_history(self, bodies, **limits):
-        """Returns the bodies that a new binding gets."""
+    def fill_history(self, bodies, *queues):
         client = self.client()
         client.ask("exchange.declare", {"exchange": "history", "type": "x-recent-history",
                                         "arguments": {"x-recent-history-length": Value("I", len(bodies))}})
-        self.declare("late")
+        for queue in queues:
+            self.declare(queue)
         for body in bodies:
             client.publish("history", "", body)
-        client.ask("queue.declare", {"queue": "late", "passive": True})
-        for name, value in limits.items():
-            self.limit(name.replace("_", "-"), value)
-        client.ask("queue.bind", {"queue": "late", "exchange": "history"})
-        got = []
-        await_that(lambda: got.extend(each.body for each in client.take_all("late")) or bodies[-1] in got,
-                   "the latest message arrives")
-        return got
+        client.ask("queue.declare", {"queue": queues[0], "passive": True})
+        return client
 
-    def test_a_new_binding_gets_the_latest_part_of_a_history_that_fits_the_rate(self):
+    def take(self, queue, count):
+        client = self.client()
+        client.ask("basic.consume", {"queue": queue, "no-ack": True})
+        return [client.next(3 * TIMEOUT).body for _ in range(count)]
+
+    def test_a_history_waits_for_the_rate(self):
         bodies = [b"%d" % number for number in range(200)]
-        got = self.bind_to_history(bodies, max_message_rate=2)
-        self.assertLess(len(got), 100)
-        self.assertEqual(got, bodies[-len(got):])
+        client = self.fill_history(bodies, "first", "second")
+        self.limit("max-message-rate", 5)  # A history counts as 25 messages.
+        for queue in ("first", "second"):
+            client.ask("queue.bind", {"queue": queue, "exchange": "history"})
+        self.assertEqual([self.take(queue, 200) for queue in ("first", "second")], [bodies, bodies])
 
-    def test_a_new_binding_gets_all_of_a_large_history(self):
+    def test_a_history_waits_for_room(self):
         bodies = [BODY + b"%d" % number for number in range(20)]
-        self.assertEqual(self.bind_to_history(bodies), bodies)
+        client = self.fill_history(bodies, "late")
+        self.limit("max-stored-bytes", QUOTA)
+        client.ask("queue.bind", {"queue": "late", "exchange": "history"})
+        self.assertEqual(self.take("late", 20), bodies)
+
+    def test_a_history_that_can_neither_pass_nor_wait_is_logged(self):
+        client = self.fill_history([BODY] * 20, "first", "second")
+        self.limit("max-byte-rate", 1000)
+        self.limit("max-memory-bytes", 3_000_000)
+        for queue in ("first", "second"):
+            client.ask("queue.bind", {"queue": queue, "exchange": "history"})
+        self.node.await_log("exchange.history_skipped")
+
+    def test_the_copies_of_a_history_count_as_memory(self):
+        queues = [f"t{number}" for number in range(8)]
+        client = self.fill_history([b""] * 2000, *queues)
+        self.limit("max-memory-bytes", 2_048_000)  # Half of it is for 8,000 messages.
+        for queue in queues:
+            client.ask("queue.bind", {"queue": queue, "exchange": "history"})
+        lengths = [client.ask("queue.declare", {"queue": queue, "passive": True}).fields["message-count"] for queue in queues]
+        self.assertLessEqual(sum(lengths), 10_000)
+        self.assertGreater(sum(lengths), 0)
+
+    def test_a_new_message_does_not_overtake_a_large_history(self):
+        bodies = [BODY + b"%d" % number for number in range(100)]
+        client = self.fill_history(bodies, "late")
+        client.ask("queue.bind", {"queue": "late", "exchange": "history"})
+        client.publish("history", "", b"new")
+        self.assertEqual([body[-3:] for body in self.take("late", 101)], [body[-3:] for body in [*bodies, b"new"]])
 
     def test_a_queue_gets_a_second_history_while_it_stores_the_first(self):
         client = self.client()
