@@ -291,18 +291,18 @@ void SocketConnection::Attend() {
   if (read_more_ && ready_.empty() && conversation_->WantsToRead()) Read();
   if (stage_ != Stage::kConversation) return;
   conversation_->Flush();
-  if (!waits_for_writing_) Write();
+  const bool may_have_more = !waits_for_writing_ && Write() >= kWriteBytesMax;
   if (stage_ != Stage::kConversation) return;
   if (ticket_.is_held() && conversation_->IsOpen()) ticket_.Return();
   if (conversation_->IsOver() && !std::exchange(is_over_, true)) {
     deadline_ = shard_->loop_->Now() + kEndTimeout;
   }
-  if (out_.empty() && is_over_) return End();
+  if (out_.empty() && is_over_ && !may_have_more) return End();
   WatchSocket();
   SetTimer();
 }
 
-void SocketConnection::Write() {
+size_t SocketConnection::Write() {
   size_t written = 0;
   while (written < kWriteBytesMax) {
     if (out_.size() < kOutputBytes / 4) conversation_->TakeOutput(&out_, kOutputBytes);
@@ -312,7 +312,10 @@ void SocketConnection::Write() {
       waits_for_writing_ = result.waits_for_writing;
       break;
     }
-    if (result.status != IoStatus::kDone) return Break(stream_->Fault());
+    if (result.status != IoStatus::kDone) {
+      Break(stream_->Fault());
+      return written;
+    }
     written += result.bytes;
     if (result.bytes == out_.size()) {
       out_.Clear();
@@ -321,7 +324,7 @@ void SocketConnection::Write() {
     }
   }
   // The conversation must learn of a full socket even if no byte was written.
-  if (written == 0 && !waits_for_writing_) return;
+  if (written == 0 && !waits_for_writing_) return 0;
   // The rest is written in a later turn, when the socket is writable. At the limit of a turn, the
   // conversation may have more although `out_` is empty; the next write then tells it of a full
   // socket.
@@ -332,6 +335,7 @@ void SocketConnection::Write() {
   }
   shard_->counters_.sent_bytes.fetch_add(written, std::memory_order_relaxed);
   conversation_->OnWritten(written, out_.size());
+  return written;
 }
 
 void SocketConnection::End() {

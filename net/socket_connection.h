@@ -51,7 +51,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   void Read();
   void Feed(const base::Bytes& bytes);
   void Drain();
-  void Write();
+  size_t Write();  // Returns the number of bytes.
   void End();
 
   void WatchSocket();

@@ -79,6 +79,14 @@ TEST(SocketConnectionTest, OutputInSmallPiecesReachesASilentClient) {
   EXPECT_EQ(client.Receive(kBytes).size(), kBytes);
 }
 
+TEST(SocketConnectionTest, LastOutputBeyondTheLimitOfATurnIsSent) {
+  TestServer server({}, std::nullopt);
+  TestClient client(server.port());
+  ASSERT_TRUE(client.Send("flood\nbye\n"));
+  constexpr size_t kBytes = 10 + (16 << 20);
+  EXPECT_EQ(client.Receive(kBytes).size(), kBytes);
+}
+
 TEST(SocketConnectionTest, PausedConversationGetsNoInput) {
   TestServer server({}, std::nullopt);
   TestClient client(server.port());
