@@ -161,7 +161,7 @@ absl::Status ReportCritical(const Context& context, const Question& question, Re
     *report->add_critical() = CriticalRow(group);
   }
   if (cluster::NodeId(question.member()) == context.broker.node().identity().node)
-    AddLingeringLinks(context.host, report);
+    AddLingeringLinks(context, report);
   return absl::OkStatus();
 }
 

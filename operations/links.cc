@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
+#include "cluster/parameters/migration.h"
 #include "federation/link_data.h"
 #include "federation/link_json.h"
 #include "federation/provider.h"
@@ -234,11 +235,25 @@ LinkSamples SampleLinks(const Host& host) {
   return samples;
 }
 
-void AddLingeringLinks(const Host& host, Report* report) {
+void AddLingeringLinks(const Context& context, Report* report) {
+  const Host& host = context.host;
   links::LinkSupervisor* const supervisor = host.links();
   if (supervisor == nullptr) return;
-  for (const links::LinkStatus& status :
-       supervisor->List().value_or(std::vector<links::LinkStatus>())) {
+  const absl::StatusOr<std::vector<links::LinkStatus>> all = supervisor->List();
+  if (!all.ok()) {
+    bool migrates = false;  // Otherwise a restart is the cure for the thread of the links.
+    context.broker.topology()->ForEachVhost([&migrates](const broker::VhostView& vhost) {
+      migrates |=
+          vhost.FindParameter("federation-upstream", cluster::kMigrationParameter) != nullptr;
+    });
+    if (!migrates) return;
+    api::CriticalQueue& row = *report->add_critical();
+    row.set_name(host.facts().name);
+    row.set_type("node");
+    row.set_why(absl::StrCat("may still have links: ", all.status().message()));
+    return;
+  }
+  for (const links::LinkStatus& status : *all) {
     if (status.id.component != federation::kComponent || !links::IsLingering(status)) continue;
     api::CriticalQueue& row = *report->add_critical();
     row.set_name(ToLinkRow(status, "").queue());

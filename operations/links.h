@@ -19,7 +19,7 @@ Report ListLinks(const Context& context, std::string_view component);
 // Returns the links of this node; none if their thread is stuck.
 LinkSamples SampleLinks(const Host& host);
 // Adds a row to Report::critical for each link that would lose messages if this node stopped.
-void AddLingeringLinks(const Host& host, Report* report);
+void AddLingeringLinks(const Context& context, Report* report);
 // Returns whether a node runs the link and has restarted it. `node`: only this one; empty: any.
 // Returns UNAVAILABLE if a node that may run the link does not answer.
 absl::StatusOr<bool> RestartLink(const Context& context, const links::LinkId& id,

@@ -162,6 +162,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       if (critical.empty()) break;
       absl::SleepFor(absl::Milliseconds(100));
     } while (clock.Now() < until && !call->IsCancelled());
+    // A node that stops no longer reports its links.
+    if (drained.ok() && host().links() == nullptr)
+      drained = absl::UnavailableError("the node was told to stop while it may still be needed");
     if (drained.ok() && !critical.empty()) {
       drained = absl::DeadlineExceededError(
           absl::StrCat("the node is drained, but still needed: ", operations::Summarize(critical)));
