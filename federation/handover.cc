@@ -12,6 +12,7 @@
 namespace warren::federation {
 namespace {
 
+constexpr absl::Duration kAnswerTimeMax = absl::Seconds(1);
 constexpr absl::Duration kLockPauseMax = absl::Milliseconds(200);
 
 bool IsLockedByAnother(const absl::Status& status) {
@@ -20,6 +21,10 @@ bool IsLockedByAnother(const absl::Status& status) {
 }
 
 }  // namespace
+
+Handover::Handover(links::LinkRun* run, links::End remote) : run_(run), commands_(run, remote) {
+  if (remote == links::End::kSource) spare_commands_.emplace(run, links::End::kRefusedQueue);
+}
 
 int64_t Handover::Priority() const {
   const auto ticks = static_cast<uint64_t>(absl::ToUnixMillis(run_->WallNow())) / 10;
@@ -36,7 +41,13 @@ amqp::client::QueueSpec Handover::QueueFor(const char* purpose) const {
 }
 
 void Handover::Tick() {
-  if (commands_.is_busy()) return;
+  if (commands_.is_busy()) {
+    const bool is_unread = FollowsOldRun() && run_->Now() > idle_at_ + kAnswerTimeMax;
+    if (is_unread && spare_commands_ && !spare_commands_->is_busy() && run_->Now() >= next_attempt_)
+      TryLock(&*spare_commands_, true);
+    return;
+  }
+  idle_at_ = run_->Now();
   const auto go_on = [this](const auto&) { Tick(); };
   if (has_sign_ != (is_announced_ && !HasTurn())) {
     has_sign_ = !has_sign_;
@@ -45,30 +56,30 @@ void Handover::Tick() {
   }
   if (HasTurn() && wants_lock_ == is_locked_) return;
   if (std::exchange(is_locked_, false)) return commands_.DeleteQueue(QueueFor("lock").name, go_on);
-  run_->Now() < next_attempt_ ? run_->WakeAt(next_attempt_) : TryLock();
+  run_->Now() < next_attempt_ ? run_->WakeAt(next_attempt_) : TryLock(&commands_, !wants_lock_);
 }
 
 // A deletion only looks: it fails if another connection has the lock. RabbitMQ logs no error if
 // the queue is missing, as it is at most starts of a link.
-void Handover::TryLock() {
-  const bool only_looks = !wants_lock_;
-  const auto answered = [this, only_looks](const absl::StatusOr<amqp::client::Reply>& reply) {
+void Handover::TryLock(links::CommandChannel* commands, bool only_looks) {
+  const auto answered = [this, only_looks, is_spare = commands != &commands_](
+                            const absl::StatusOr<amqp::client::Reply>& reply) {
     const base::MonotonicTime now = run_->Now();
     run_->WakeAt(now);
     if (IsLockedByAnother(reply.status())) {
       if (!HasTurn()) turn_ = Turn::kOldRun;
       if (!follows_since_) follows_since_ = now;
       next_attempt_ = now + std::exchange(pause_, std::min(2 * pause_, kLockPauseMax));
-    } else if (reply.ok() || amqp::client::ReplyErrorOf(reply.status())) {
+    } else if (reply.ok() || (!is_spare && amqp::client::ReplyErrorOf(reply.status()))) {
       turn_ = Turn::kOwn;
-      is_locked_ = reply.ok() && !only_looks;
+      if (!only_looks) is_locked_ = reply.ok();
       wants_lock_ = wants_lock_ && (is_locked_ || only_looks);
-    } else {  // There is no connection.
+    } else {  // There is no connection, or the spare one was refused.
       next_attempt_ = now + absl::Seconds(1);
     }
   };
-  only_looks ? commands_.DeleteQueue(QueueFor("lock").name, answered)
-             : commands_.DeclareQueue(QueueFor("lock"), answered);
+  only_looks ? commands->DeleteQueue(QueueFor("lock").name, answered)
+             : commands->DeclareQueue(QueueFor("lock"), answered);
 }
 
 void Handover::Announce() {

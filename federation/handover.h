@@ -24,7 +24,7 @@ namespace warren::federation {
 // Threads: the links' thread. Must live until the connections are closed.
 class Handover {
  public:
-  Handover(links::LinkRun* run, links::End remote) : run_(run), commands_(run, remote) {}
+  Handover(links::LinkRun* run, links::End remote);
 
   // Returns a consumer priority below those of applications, and above those of earlier runs.
   // If clocks differ or the number wraps, the order stays too: only equal priorities take turns.
@@ -56,10 +56,12 @@ class Handover {
   enum class Turn : uint8_t { kUnknown, kOldRun, kOwn };
 
   amqp::client::QueueSpec QueueFor(const char* purpose) const;
-  void TryLock();
+  void TryLock(links::CommandChannel* commands, bool only_looks);
 
   links::LinkRun* const run_;
   links::CommandChannel commands_;
+  // The connection to the source is not read while the run holds too many bytes.
+  std::optional<links::CommandChannel> spare_commands_;
   Turn turn_ = Turn::kUnknown;
   bool wants_lock_ = false;
   bool is_locked_ = false;
@@ -70,6 +72,7 @@ class Handover {
   std::optional<base::MonotonicTime> grown_at_;
   std::optional<base::MonotonicTime> follows_since_;
   base::MonotonicTime looked_at_;
+  base::MonotonicTime idle_at_;  // Of commands_.
   base::MonotonicTime next_attempt_;
   absl::Duration pause_ = absl::Milliseconds(20);  // Grows, because RabbitMQ logs each refusal.
 };

@@ -121,6 +121,10 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   }
   options.source.uses_get = queue.auto_delete;
   options.source.is_quorum_queue = queue.type == cluster::QueueType::kQuorum;
+  const amqp::Value* const version = run_->ServerProperties(links::End::kSource).Find("version");
+  options.may_hide_consumers = options.source.is_quorum_queue && version != nullptr &&
+                               version->AsString() != nullptr &&
+                               version->AsString()->starts_with("3.");
   options.source.prefetch = upstream().prefetch;
   options.source.delivery_limit = upstream().delivery_limit;
   options.rate_limit = upstream().rate_limit;
@@ -135,6 +139,7 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   transfer_ = std::make_unique<links::Transfer>(
       run_, std::move(options), std::move(channel),
       [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
+  transfer_->SetSharing(true);
   transfer_->Start();
   OnWake();
 }

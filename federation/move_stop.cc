@@ -37,6 +37,7 @@ void MoveStop::Begin(bool could_drop) {
   const bool is_last = MustTakeRest() && link_.hold->is_last();
   keeps_taking_ = could_drop && is_last && !source().Polls();
   awaits_successor_ = MustTakeRest() ? !is_last || keeps_taking_ : could_drop;
+  link_.transfer->OnHandover();
   link_.handover->Lock();
   link_.handover->Tick();
   awaits_successor_ ? AwaitSuccessor() : EndWaitForSuccessor();

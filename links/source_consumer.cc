@@ -117,7 +117,7 @@ void SourceConsumer::Update(Demand demand) {
     if (demand != Demand::kTake) return;
     if (Polls()) return GetMore();
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
-  } else if ((began_sharing_ && !shares_) ||
+  } else if (must_renew_ || (began_sharing_ && !shares_) ||
              (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0)) {
     Consume();
   } else {
@@ -185,8 +185,11 @@ void SourceConsumer::Consume() {
   }
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
+  const bool renews = std::exchange(must_renew_, false);
+  if (renews && !consumer.consumer_tag.empty())
+    consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-more";
   began_sharing_ = shares_ && is_warren_;
-  if (shares_ && options_.sharing_priority)
+  if ((shares_ || renews) && options_.sharing_priority)
     consumer.arguments.Set("x-priority", *options_.sharing_priority);
   if (began_sharing_) {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";

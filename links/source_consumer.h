@@ -74,6 +74,8 @@ class SourceConsumer {
   void OnOvertaken() { is_overtaken_ = true; }
   void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
   void Tick();                          // Call once a second.
+  // Update() then starts a consumer with an unused prefetch count, and cancels this one.
+  void Renew() { must_renew_ = true; }
   // The message is acknowledged by one of the next calls of Update().
   void Settle(amqp::DeliveryTag tag);
   void Reject(amqp::DeliveryTag tag);
@@ -99,6 +101,7 @@ class SourceConsumer {
   }
   bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
   bool IsIdle() const { return gets_ == 0 && taken_ == settled_; }
+  bool IsFull() const { return is_consuming() && taken_ >= granted_; }
   uint64_t taken() const { return taken_; }
   uint64_t settled() const { return settled_; }
   const Options& options() const { return options_; }
@@ -134,6 +137,7 @@ class SourceConsumer {
   bool is_probing_ = false;  // The consumer takes one message at a time.
   bool shares_ = false;
   bool began_sharing_ = false;  // Such a consumer is replaced, so that a later run can evict it.
+  bool must_renew_ = false;
   bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.

@@ -90,6 +90,12 @@ void Transfer::SetWanted(bool is_wanted) {
   Update();
 }
 
+void Transfer::SetSharing(bool shares) {
+  if (std::exchange(shares_, shares) == shares) return;
+  source_.SetSharing(shares);
+  if (!shares) returns_.OnEarlierRunEnded(run_->Now(), held_bytes_);
+}
+
 void Transfer::Drain(base::Callback<void()> drained) {
   is_draining_ = true;
   drained_ = std::move(drained);
@@ -107,7 +113,10 @@ void Transfer::OnDelivery(const client::DeliveryView& message) {
 
 void Transfer::Hold(const client::DeliveryView& message) {
   const size_t bytes = kOverheadBytes + message.properties.size() + message.body.size();
-  waiting_.PushBack({.content = KeptMessage(message), .bytes = bytes});
+  if (shares_) returns_.OnSharedDelivery(run_->Now());
+  const bool is_returned = message.redelivered && (shares_ || returns_.is_collecting());
+  if (is_returned) returns_.OnReturned(run_->Now());
+  (is_returned ? returned_ : waiting_).PushBack({.content = KeptMessage(message), .bytes = bytes});
   ++held_;
   held_bytes_ += bytes;
 }
@@ -167,7 +176,11 @@ void Transfer::Update() {
   if (!is_draining_) SendWaiting();
   source_.Update(DemandOnSource());
   is_updating_ = false;
-  run_->SetHeldBytes(held_bytes_ - isolated_.bytes(), isolated_.bytes());
+  // A handover needs the answers and the returns that are behind the messages, and RabbitMQ closes
+  // a connection that is not read for 30 s. So only the node's limit applies then.
+  const bool hands_over = shares_ || returns_.is_collecting() || is_handing_over_;
+  const size_t stuck_bytes = hands_over ? held_bytes_ : isolated_.bytes();
+  run_->SetHeldBytes(held_bytes_ - stuck_bytes, stuck_bytes);
   if (source_.is_changing()) return;
   if (is_draining_) {
     if (!sink_->AwaitsAnswers()) std::exchange(drained_, nullptr)();
@@ -188,19 +201,36 @@ Demand Transfer::DemandOnSource() const {
   }
   // Otherwise acknowledgements could still wait when the connection closes.
   if (is_draining_ && source_.EndsQuietly()) return Demand::kStay;
+  if (returns_.is_collecting() && !is_draining_) return Demand::kKeep;
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
   return is_open_ && !has_copy_ && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
+// At a Warren source, the end of the sharing has renewed the consumer already. A new single active
+// consumer could come behind that of an application.
+bool Transfer::AwaitsEarlierRun() {
+  if (!returns_.is_collecting()) return shares_;
+  const bool would_lose_place =
+      options_.source.sharing_priority && (other_consumers_ > 0 || options_.may_hide_consumers);
+  const bool needs_credit = source_.IsFull() && !source_.is_warren() && !would_lose_place;
+  if (returns_.Look(run_->Now(), {held_bytes_, source_.is_changing(), needs_credit}))
+    source_.Renew();
+  if (!returns_.is_collecting()) return false;
+  pace_->Set(returns_.next_look() - run_->Now(), [this] { Update(); });
+  return true;
+}
+
 void Transfer::SendWaiting() {
   isolated_.Retry(sink_.get());
-  while (!waiting_.empty() && sink_->HasRoom()) {
+  if (AwaitsEarlierRun()) return;
+  while (!(returned_.empty() && waiting_.empty()) && sink_->HasRoom()) {
     if (limit_ && !limit_->Take(run_->Now())) {
       return pace_->Set(limit_->next() - run_->Now(), [this] { Update(); });
     }
-    HeldMessage message = std::move(waiting_.front());
-    waiting_.PopFront();
+    base::Ring<HeldMessage>& next = returned_.empty() ? waiting_ : returned_;
+    HeldMessage message = std::move(next.front());
+    next.PopFront();
     sink_->Send(std::move(message));
   }
 }

@@ -17,6 +17,7 @@
 #include "links/link_status.h"
 #include "links/message_sink.h"
 #include "links/rate_limit.h"
+#include "links/return_watch.h"
 #include "links/source_consumer.h"
 
 namespace warren::links {
@@ -43,6 +44,8 @@ class Transfer {
     uint32_t rate_limit = 0;       // In messages per second; 0: none.
     std::string refused_queue{};   // See IsolatedMessages.
     bool rejects_refused = false;  // Without that queue: reject them instead of holding them.
+    // The source neither counts the consumers that wait to become active, nor has priorities.
+    bool may_hide_consumers = false;
     WhenEmpty when_empty = WhenEmpty::kContinue;
     bool is_wanted = true;                // See SetWanted().
     std::function<void()> on_accepted{};  // The destination has a further message. May be null.
@@ -72,7 +75,9 @@ class Transfer {
 
   // ---- For the LinkRun
 
-  void SetSharing(bool shares) { source_.SetSharing(shares); }
+  // While an earlier run still reads the source, this one sends nothing. See also ReturnWatch.
+  void SetSharing(bool shares);
+  void OnHandover() { is_handing_over_ = true; }  // To a later run.
   void SetQueueKept(bool is_kept) { source_.SetQueueKept(is_kept); }
   void OnOvertaken() { source_.OnOvertaken(); }
   void RetryDestination() { sink_->Open(); }
@@ -93,6 +98,7 @@ class Transfer {
   void Release(const HeldMessage& message);
   void Update();
   SourceConsumer::Demand DemandOnSource() const;
+  bool AwaitsEarlierRun();
   void SendWaiting();
   void Tick();
   void OnCounted(const amqp::client::Reply& queue);
@@ -108,6 +114,7 @@ class Transfer {
   const std::unique_ptr<Timer> pace_;
   std::optional<RateLimit> limit_;
 
+  base::Ring<HeldMessage> returned_;  // By an earlier run.
   base::Ring<HeldMessage> waiting_;
   size_t held_ = 0;  // Messages in all places.
   size_t held_bytes_ = 0;
@@ -120,6 +127,10 @@ class Transfer {
   bool is_updating_ = false;
   bool is_draining_ = false;
   base::Callback<void()> drained_;
+
+  bool shares_ = false;
+  bool is_handing_over_ = false;
+  ReturnWatch returns_;
 
   base::MonotonicTime next_count_;
   uint32_t other_consumers_ = 0;

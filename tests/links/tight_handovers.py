@@ -22,6 +22,7 @@ class RabbitMqTest(MoveTest):
         self.await_api()
         self.new = one_node(self.enterContext, "new")
         self.sent = 0
+        self.size = 0
         self.numbers = []
 
     def start(self, kind, **arguments):
@@ -34,7 +35,7 @@ class RabbitMqTest(MoveTest):
         time.sleep(1)  # The link measures its traffic.
 
     def publish(self, count):
-        self.fill(self.old, "q", [b"%d" % number for number in range(self.sent, self.sent + count)])
+        self.fill(self.old, "q", [b"%*d" % (self.size, number) for number in range(self.sent, self.sent + count)])
         self.sent += count
 
     def errors(self):
@@ -51,13 +52,14 @@ class RabbitMqTest(MoveTest):
                 self.numbers.append(int(frame.body))
         self.assertEqual([(a, b) for a, b in zip([-1, *self.numbers], self.numbers) if b != a + 1][:6], [])
 
-    def hand_over(self, before, after):
+    def hand_over(self, before, after, size=0):
         """The old link gets the first messages, and cannot move all of them."""
         self.publish(before)
         client = self.connect(self.old)
         await_that(lambda: self.length(client, "q") == 0, "the link has taken the messages")
         self.new.ctl("restart_federation_link", self.new.rows("federation_status", "id")[0]["id"])
         time.sleep(4)  # The next link subscribes.
+        self.size = size
         self.publish(after)
         time.sleep(LONGER_THAN_A_STALL)
 
@@ -80,6 +82,14 @@ class RabbitMqTest(MoveTest):
         self.start("quorum")
         self.check_alarm()
 
+    def test_a_link_that_exceeds_its_memory_gets_its_turn(self):
+        self.start("classic")
+        self.new.ctl("set_vm_memory_high_watermark", "absolute", "1")
+        self.new.await_log("alarm.on")
+        self.hand_over(100, 1000, size=25_000)
+        self.new.ctl("set_vm_memory_high_watermark", "0.6")
+        self.take_all()
+
     def test_a_refused_message_goes_first_when_the_limit_is_removed(self):
         self.start("classic", single_active_consumer=True)
         for _ in range(3):
@@ -95,11 +105,12 @@ class RabbitMqTest(MoveTest):
     def test_the_link_of_a_quorum_queue_returns_too(self):
         self.check_return("quorum")
 
-    def check_return(self, kind):
+    def block_a_cluster(self, kind, **arguments):
+        """Returns the nodes, and that of the link. The link holds messages that it cannot move."""
         nodes = self.enterContext(Cluster("abc"))
         self.new = nodes["a"]
         self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
-        self.start(kind)
+        self.start(kind, **arguments)
         await_that(lambda: len(self.new.rows("list_queues", "members")[0]["members"]) == 3, "mirrors")
         nodes.await_votes()
         home = nodes[self.new.rows("federation_status", "node")[0]["node"].removeprefix("warren@")]
@@ -112,6 +123,10 @@ class RabbitMqTest(MoveTest):
             node.ctl("set_vm_memory_high_watermark", "absolute", "1")
             node.await_log("alarm.on")
         self.publish(300)
+        return nodes, home
+
+    def check_return(self, kind):
+        nodes, home = self.block_a_cluster(kind)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             pool.submit(home.attempt, "drain")
             await_that(lambda: "must precede" in self.errors(), lambda: f"the next link has subscribed: {self.errors()}", 20)
@@ -123,6 +138,38 @@ class RabbitMqTest(MoveTest):
             for node in nodes.values():
                 node.ctl("set_vm_memory_high_watermark", "0.6")
         self.take_all()
+
+    def test_the_messages_of_an_abandoned_link_go_first(self):
+        self.check_abandoned("classic", newer=20)
+
+    def test_they_go_first_although_newer_ones_fill_the_prefetch_count(self):
+        self.check_abandoned("quorum", newer=1100)
+
+    def test_they_go_first_with_a_single_active_consumer(self):
+        self.check_abandoned("classic", newer=1100, single_active_consumer=True)
+
+    def test_they_go_first_although_newer_ones_exceed_the_memory_of_a_link(self):
+        self.check_abandoned("classic", newer=1100, size=25_000)
+
+    def test_they_go_first_after_the_timeout_of_rabbitmq_for_sending(self):
+        self.check_abandoned("quorum", newer=1000, size=60_000, seconds=25)
+
+    def check_abandoned(self, kind, newer, size=0, seconds=0, **arguments):
+        nodes, home = self.block_a_cluster(kind, **arguments)
+        self.size = size
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            drain = pool.submit(home.attempt, "drain")
+            await_that(lambda: "must precede" in self.errors(), lambda: f"the next link has subscribed: {self.errors()}", 20)
+            self.publish(newer)
+            time.sleep(seconds)
+            group, home.group = home.group, None
+            self.assertTrue(group.stop(60))
+        self.assertIn("link.abandoned", home.log())
+        for node in nodes.values():
+            if node is not home:
+                node.ctl("set_vm_memory_high_watermark", "0.6")
+        self.take_all()
+        self.assertNotEqual(drain.result().returncode, 0)
 
     def test_without_room_for_the_lock(self):
         self.start("classic")
