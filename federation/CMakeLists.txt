@@ -27,6 +27,7 @@ warren_test(
   NAME federation_tests
   SOURCES
     binding_propagation_test.cc
+    destination_room_test.cc
     exchange_link_test.cc
     move_ledger_test.cc
     path_header_test.cc

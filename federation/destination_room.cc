@@ -24,9 +24,20 @@ void DestinationRoom::OnLength(uint64_t length, uint64_t accepted_before) {
   accepted_before_length_ = accepted_before;
 }
 
-links::Forwarder::Pace DestinationRoom::PaceFor(const queue::QueueConfig& config,
-                                                size_t unconfirmed) const {
-  using Pace = links::Forwarder::Pace;
+void DestinationRoom::OnRefused(const queue::QueueConfig& config, base::MonotonicTime now) {
+  constexpr absl::Duration kUnknownLimitTimeMax = absl::Seconds(160);
+  const Pace pace = PaceFor(config, 0);
+  if (pace == Pace::kOneAtATime || pace == Pace::kWait) return;
+  if (now > unknown_limit_until_ + 4 * kUnknownLimitTimeMax) {
+    unknown_limit_time_ = absl::Seconds(10);
+  } else if (!HasUnknownLimit(now)) {
+    unknown_limit_time_ = std::min(2 * unknown_limit_time_, kUnknownLimitTimeMax);
+  }
+  unknown_limit_until_ = now + unknown_limit_time_;
+}
+
+DestinationRoom::Pace DestinationRoom::PaceFor(const queue::QueueConfig& config,
+                                               size_t unconfirmed) const {
   if (!NeedsLength(config)) return Pace::kUnordered;
   const Pace if_full =
       config.overflow == queue::Overflow::kRejectPublish ? Pace::kOneAtATime : Pace::kWait;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/monotonic_time.h"
 #include "links/forwarder.h"
 #include "queue/config.h"
 
@@ -21,6 +22,8 @@ namespace warren::federation {
 // Thread safety: a plain value.
 class DestinationRoom {
  public:
+  using Pace = links::Forwarder::Pace;
+
   static bool NeedsLength(const queue::QueueConfig& config);
 
   void OnPublished(size_t body_bytes);
@@ -33,7 +36,12 @@ class DestinationRoom {
   void ForgetLength() { length_.reset(); }
   bool has_length() const { return length_.has_value(); }
 
-  links::Forwarder::Pace PaceFor(const queue::QueueConfig& config, size_t unconfirmed) const;
+  // A refusal that `config` does not explain shows a limit that only the other cluster knows. The
+  // link assumes it for ten seconds, and for twice as long each time that the refusals return.
+  void OnRefused(const queue::QueueConfig& config, base::MonotonicTime now);
+  bool HasUnknownLimit(base::MonotonicTime now) const { return now < unknown_limit_until_; }
+
+  Pace PaceFor(const queue::QueueConfig& config, size_t unconfirmed) const;
 
  private:
   uint64_t published_ = 0;
@@ -45,6 +53,8 @@ class DestinationRoom {
   uint64_t accepted_ = 0;
   uint64_t accepted_before_length_ = 0;
   std::optional<uint64_t> length_;
+  absl::Duration unknown_limit_time_ = absl::Seconds(5);
+  base::MonotonicTime unknown_limit_until_;
 };
 
 }  // namespace warren::federation

@@ -148,11 +148,11 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   links::Forwarder::Options options;
   options.is_move = true;
   options.pace = [this](size_t unconfirmed) {
-    if (!handover_->HasTurn()) return links::Forwarder::Pace::kWait;
+    using Pace = links::Forwarder::Pace;
+    const Pace pace = room_.PaceFor(destination_config_, unconfirmed);
+    if (pace == Pace::kWait || pace == Pace::kOneAtATime) return pace;
     // The limit that has refused a message may be gone before its next attempt.
-    const links::Forwarder::Pace pace = room_.PaceFor(destination_config_, unconfirmed);
-    return pace == links::Forwarder::Pace::kUnordered ? links::Forwarder::Pace::kUntilRefused
-                                                      : pace;
+    return room_.HasUnknownLimit(run_->Now()) ? Pace::kOneAtATime : Pace::kUntilRefused;
   };
   if (!is_inbound()) {
     // The forwarder would declare a missing queue without its bindings. The next run adds them.
@@ -164,6 +164,9 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
     is_destination_lost_ = true;
     if (!is_inbound()) handover_->OnConnectionLost();
     !is_inbound() && absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
+  };
+  options.on_nacked = [this] {
+    if (!is_inbound()) room_.OnRefused(destination_config_, run_->Now());
   };
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
                            amqp::client::Message* message) {

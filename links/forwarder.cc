@@ -298,6 +298,7 @@ void Forwarder::OnConfirmed(const client::ConfirmRange& range) {
       events_.settled(message, Fate::kAccepted);
     } else {
       ++run_->counters().refused;
+      if (options_.on_nacked) options_.on_nacked();
       if (message.nacks++ == 0) ++nacked_unsettled_;
       nacked_.push_back(std::move(message));
     }

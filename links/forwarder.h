@@ -51,6 +51,7 @@ class Forwarder final : public MessageSink {
     std::string own_exchange{};
     bool is_move = false;  // Each message reaches one queue, whatever its header CC says.
     absl::AnyInvocable<Pace(size_t unconfirmed) const> pace{};  // Null: kUnordered.
+    absl::AnyInvocable<void()> on_nacked{};                     // May be null.
     PrepareFn prepare{};
   };
 
