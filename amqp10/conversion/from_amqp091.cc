@@ -195,9 +195,11 @@ std::string_view FromAmqp091::Convert(std::string_view exchange, std::string_vie
 // A table may repeat a name, but a map must not repeat a key. The first field is kept.
 void FromAmqp091::CollectFields(const amqp::PropertiesView& properties) {
   fields_.clear();
+  header_count_ = 0;
   const std::optional<amqp::TableView> headers = properties.headers();
   if (!headers || !headers->IsValid()) return;
   headers->ForEach([this](std::string_view name, char tag, std::string_view raw) {
+    ++header_count_;
     if (base::IsUtf8(name)) fields_.push_back({name, tag, raw});
     return true;
   });

@@ -19,6 +19,8 @@ class FromAmqp091 {
   // headers. Requires: the body is smaller than 4 GiB.
   std::string_view Convert(std::string_view exchange, std::string_view routing_key,
                            const amqp::PropertiesView& properties, const base::BytesChain& body);
+  // Of the latest message, with repeated names. They take most of the time.
+  size_t header_count() const { return header_count_; }
 
  private:
   struct Field {
@@ -33,6 +35,7 @@ class FromAmqp091 {
   void WriteApplicationProperties(Writer* writer) const;
 
   std::vector<Field> fields_;  // The headers of the current message, sorted, each name once.
+  size_t header_count_ = 0;
   std::string address_;
   std::string out_;
 };

@@ -15,8 +15,8 @@ warren_library(
     writer.cc
   DEPS
     warren::broker_stream_machine
-    warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::queue
-    warren::replication warren::standby warren::stream absl::btree absl::flat_hash_set absl::statusor absl::strings)
+    warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::publishing
+    warren::queue warren::replication warren::standby warren::stream absl::btree absl::flat_hash_set absl::statusor absl::strings)
 
 warren_test(
   NAME broker_streams_tests

@@ -15,6 +15,7 @@
 #include "amqp10/conversion/to_amqp091.h"
 #include "broker/ports/lifetime.h"
 #include "broker/ports/planted_bug.h"
+#include "broker/publishing/vhost_turns.h"
 #include "broker/queues/shard_handle.h"
 #include "broker/streams/formats.h"
 
@@ -36,6 +37,9 @@ struct ShardState {
   std::map<ChunkKey, std::weak_ptr<const SharedChunk>> shared_chunks = {};
   amqp10::FromAmqp091 from_amqp091 = {};
   amqp10::ToAmqp091 to_amqp091 = {};
+  // Each copy of a message is converted, which takes a millisecond for thousands of headers.
+  VhostTurns writing = {};
+  VhostTurns delivering = {};
 };
 
 // replication::Shard::Ask() finds a replica that can answer, and repeats the call after failures.

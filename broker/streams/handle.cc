@@ -55,17 +55,16 @@ class Handle final : public ShardHandle, public StreamHandle {
 
   bool Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage&& message,
                base::BytesChain&& content) override {
-    if (!is_in_batch_ && !writer_.HasRoomFor(publisher)) return false;
-    const base::BytesChain taken = std::move(content);
-    writer_.Publish(publisher, ticket, std::move(message), taken);
+    if (!writer_.is_in_transaction() && !writer_.HasRoomFor(publisher)) return false;
+    writer_.Publish(publisher, ticket, std::move(message), std::move(content));
     return true;
   }
   bool BeginBatch(QueuePublisher* publisher) override {
-    is_in_batch_ = writer_.HasRoomFor(publisher);
-    if (is_in_batch_) writer_.Seal();
-    return is_in_batch_;
+    if (!writer_.HasRoomFor(publisher)) return false;
+    writer_.BeginTransaction();
+    return true;
   }
-  void EndBatch() override { is_in_batch_ = false; }
+  void EndBatch() override { writer_.EndTransaction(); }
   void Forget(QueuePublisher* publisher) override { writer_.Forget(publisher); }
   bool HasRoomFor(QueuePublisher* publisher) override { return writer_.HasRoomFor(publisher); }
   void Append(QueuePublisher* publisher, PublishTicket ticket, const NewEntry& entry) override {
@@ -149,7 +148,6 @@ class Handle final : public ShardHandle, public StreamHandle {
   absl::btree_map<ConsumerNumber, std::unique_ptr<MessageConsumer>> consumers_;
   uint64_t last_consumer_ = 0;
   bool is_gone_ = false;
-  bool is_in_batch_ = false;
 };
 
 }  // namespace
@@ -159,6 +157,8 @@ SessionHandles::MakeHandleFn HandleMaker(uint64_t random, PlantedBug bug) {
               ShardState{.writer = WriterId(random), .planted_bug = bug})](
              LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
              std::shared_ptr<QueueTraffic> traffic) -> std::unique_ptr<ShardHandle> {
+    for (VhostTurns* turns : {&shard->writing, &shard->delivering})
+      turns->Begin([context](VhostTurns::Task task) { context->defer(std::move(task)); });
     return std::make_unique<Handle>(context, std::move(queue), std::move(traffic), shard);
   };
 }

@@ -9,6 +9,9 @@ namespace warren::broker::streams {
 namespace {
 
 constexpr size_t kBytesPerTurn = size_t{256} << 10;
+// See VhostTurns.
+constexpr uint64_t kStepsPerMessage = 50;
+constexpr uint64_t kStepsPerHeadByte = 2;
 
 }  // namespace
 
@@ -104,15 +107,23 @@ std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message) 
 
 void MessageConsumer::DeliverLater() {
   if (std::exchange(is_delivery_due_, true)) return;
-  platform_.caller->Defer(lifetime_.Guard([this] {
+  VhostTurns::Task deliver = lifetime_.Guard([this] {
     is_delivery_due_ = false;
     Deliver();
-  }));
+  });
+  VhostTurns& turns = platform_.shard->delivering;
+  const std::string& vhost = platform_.caller->queue()->vhost;
+  turns.MustWait(vhost) ? turns.Wait(vhost, std::move(deliver))
+                        : platform_.caller->Defer(std::move(deliver));
 }
 
 // The consumer is called last, because it may destroy this object.
 void MessageConsumer::Deliver() {
   if (subscription_ == nullptr) return;
+  VhostTurns& turns = platform_.shard->delivering;
+  const std::string& vhost = platform_.caller->queue()->vhost;
+  if (turns.MustWait(vhost)) return DeliverLater();
+  uint64_t steps = 0;
   std::vector<replication::DeliveredMessage> messages;
   size_t bytes = 0;
   while (credit_ > 0 && bytes < kBytesPerTurn && bytes_since_grant_ < queue::kBytesPerGrantMax) {
@@ -134,9 +145,12 @@ void MessageConsumer::Deliver() {
                                   base::BytesChain(message.body))});
     if (!selection_.resume_as.empty()) unacknowledged_.Insert(record->offset.value());
     --credit_;
+    steps += kStepsPerMessage +
+             kStepsPerHeadByte * (stored.size() - std::min(stored.size(), message.body.size()));
     bytes += messages.back().content.size();
     bytes_since_grant_ += messages.back().content.size();
   }
+  turns.Count(vhost, steps);
   if (!messages.empty()) {
     if (bytes >= kBytesPerTurn || is_draining_) DeliverLater();
     platform_.traffic->delivered += messages.size();

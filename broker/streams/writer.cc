@@ -21,6 +21,7 @@ constexpr size_t kBatchesMax = 64;
 // With so many batches in flight, the network and the disks work at the same time.
 constexpr size_t kPipelinedBatches = 3;
 constexpr size_t kBytesPerItem = 16;  // Counted for each entry and offset, beside its own bytes.
+constexpr uint64_t kStepsPerHeader = 30;  // See VhostTurns.
 constexpr absl::Duration kProbeTimeout = absl::Seconds(5);
 
 }  // namespace
@@ -98,9 +99,41 @@ void Writer::Append(QueuePublisher* publisher, PublishTicket ticket,
   runs.back().ids.push_back(entry.id.value());
 }
 
-// A delayed message is refused: a stream cannot hold it back, and must not deliver it early.
 void Writer::Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage message,
+                     base::BytesChain content) {
+  const Place place = next_place_;
+  if (place == Place::kFirst) next_place_ = Place::kWithPrevious;
+  VhostTurns& turns = platform_.shard->writing;
+  const std::string& vhost = caller_.queue()->vhost;
+  if (unconverted_.empty() && (state_ != State::kWorking || !turns.MustWait(vhost))) {
+    if (place == Place::kFirst) Seal();
+    return Convert(publisher, ticket, std::move(message), content);
+  }
+  if (unconverted_.empty()) turns.Wait(vhost, lifetime_.Guard([this] { ConvertWaiting(); }));
+  unanswered_bytes_ += content.size() + sizeof(Unconverted);
+  unconverted_.PushBack({publisher, ticket, std::move(message), std::move(content), place});
+}
+
+void Writer::ConvertWaiting() {
+  VhostTurns& turns = platform_.shard->writing;
+  while (!unconverted_.empty()) {
+    if (state_ == State::kWorking && turns.MustWait(caller_.queue()->vhost))
+      return turns.Wait(caller_.queue()->vhost, lifetime_.Guard([this] { ConvertWaiting(); }));
+    Unconverted next = std::move(unconverted_.front());
+    unconverted_.PopFront();
+    unanswered_bytes_ -= next.content.size() + sizeof(Unconverted);
+    turns.Count(caller_.queue()->vhost, VhostTurns::kSlowSteps);  // Thousands may have waited.
+    if (next.place == Place::kFirst) Seal();
+    Convert(next.publisher, next.ticket, std::move(next.message), next.content);
+    FlushLater();
+    for (QueueHandles::CaughtUpFn& then : next.waiting) CatchUpWithBatches(std::move(then));
+  }
+}
+
+// A delayed message is refused: a stream cannot hold it back, and must not deliver it early.
+void Writer::Convert(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage message,
                      const base::BytesChain& content) {
+  if (state_ != State::kWorking) return static_cast<void>(MakeRoom(publisher, ticket, 0));
   const base::Bytes flat = content.Flatten();
   const absl::StatusOr<Message> parsed = Message::Parse(flat);
   if (!parsed.ok() || message.delay > 0) return Refuse(publisher, ticket, queue::Refusal::kNone);
@@ -110,6 +143,9 @@ void Writer::Publish(QueuePublisher* publisher, PublishTicket ticket, queue::New
   if (open_.call.time) Seal();
   const std::string_view head = platform_.shard->from_amqp091.Convert(
       parsed->exchange(), parsed->routing_key(), properties, body);
+  platform_.shard->writing.Count(
+      caller_.queue()->vhost,
+      parsed->properties().size() + kStepsPerHeader * platform_.shard->from_amqp091.header_count());
 
   const std::optional<uint32_t> position =
       MakeRoom(publisher, ticket, stream::kMessagePrefixBytes + head.size() + body.size());
@@ -156,9 +192,17 @@ void Writer::Forget(QueuePublisher* publisher) {
   for (Refused& each : refused_) {
     if (each.publisher == publisher) each.publisher = nullptr;
   }
+  for (Unconverted& each : unconverted_) {
+    if (each.publisher == publisher) each.publisher = nullptr;
+  }
 }
 
 void Writer::CatchUp(QueueHandles::CaughtUpFn then) {
+  if (unconverted_.empty()) return CatchUpWithBatches(std::move(then));
+  unconverted_.back().waiting.push_back(std::move(then));
+}
+
+void Writer::CatchUpWithBatches(QueueHandles::CaughtUpFn then) {
   if (state_ == State::kLeaderless) return then(CaughtUp::kLeaderless);
   if (state_ == State::kEnded) return then(CaughtUp::kLost);
   if (!HasUnsent() && sent_.empty()) return then(CaughtUp::kExecuted);
@@ -190,7 +234,9 @@ void Writer::Flush() {
     Report(batch);
   }
   const bool is_large = open_.bytes >= caller_.context().session.batch_bytes_max;
-  if (sent_.size() < (is_large ? kPipelinedBatches : 1)) Seal();
+  const bool awaits_rest =
+      !unconverted_.empty() && unconverted_.front().place == Place::kWithPrevious;
+  if (sent_.size() < (is_large ? kPipelinedBatches : 1) && !awaits_rest) Seal();
   for (size_t left = no_room_.size(); left > 0 && HasRoom(); --left) {
     QueuePublisher* const publisher = no_room_.front();
     no_room_.PopFront();
@@ -293,6 +339,7 @@ void Writer::End() {
   FailAll();
   state_ = State::kEnded;
   has_attendance_changed_ = false;
+  if (!unconverted_.empty()) caller_.Defer([this] { ConvertWaiting(); });  // Refuses them.
   caller_.GiveUp(probe_);
 }
 

@@ -39,13 +39,17 @@ class Writer {
   // See StreamHandle and QueueHandle.
   bool HasRoomFor(QueuePublisher* publisher);
   void Append(QueuePublisher* publisher, PublishTicket ticket, const StreamHandle::NewEntry& entry);
-  // Appends a message in the broker's encoding.
+  // Appends a message in the broker's encoding. It is converted in a later turn if its vhost has
+  // used up this one.
   void Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage message,
-               const base::BytesChain& content);
+               base::BytesChain content);
+  // The messages in between go into one batch, if they fit.
+  void BeginTransaction() { next_place_ = Place::kFirst; }
+  void EndTransaction() { next_place_ = Place::kAnywhere; }
+  bool is_in_transaction() const { return next_place_ != Place::kAnywhere; }
   void StoreOffset(std::string_view reference, stream::Offset offset);
   void StorePosition(const LinkPosition& position);
   void Forget(QueuePublisher* publisher);
-  void Seal();  // The next message begins a new batch.
   void OnAttendanceChanged();
 
   // Calls `then` when all earlier batches are answered, possibly during this call.
@@ -63,7 +67,9 @@ class Writer {
   }
 
   void End();  // The stream was deleted, or the handle is closed.
-  bool IsQuiet() const { return sent_.empty() && !HasUnsent() && refused_.empty(); }
+  bool IsQuiet() const {
+    return sent_.empty() && !HasUnsent() && refused_.empty() && unconverted_.empty();
+  }
 
  private:
   enum class State : uint8_t { kWorking, kLeaderless, kEnded };
@@ -73,6 +79,15 @@ class Writer {
     size_t bytes = 0;  // Its part of unanswered_bytes_.
     replication::RequestId request = {};
     std::optional<absl::StatusOr<AppendResult>> result = {};
+    std::vector<QueueHandles::CaughtUpFn> waiting = {};
+  };
+  enum class Place : uint8_t { kAnywhere, kFirst, kWithPrevious };  // Of a message in its batch.
+  struct Unconverted {
+    QueuePublisher* publisher = nullptr;
+    PublishTicket ticket = {};
+    queue::NewMessage message = {};
+    base::BytesChain content = {};
+    Place place = Place::kAnywhere;
     std::vector<QueueHandles::CaughtUpFn> waiting = {};
   };
   struct Refused {
@@ -90,6 +105,11 @@ class Writer {
   std::optional<uint32_t> MakeRoom(QueuePublisher* publisher, PublishTicket ticket, size_t bytes);
   void Refuse(QueuePublisher* publisher, PublishTicket ticket, queue::Refusal reason);
   void Count(size_t bytes);
+  void Convert(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage message,
+               const base::BytesChain& content);
+  void ConvertWaiting();
+  void CatchUpWithBatches(QueueHandles::CaughtUpFn then);
+  void Seal();  // The next message begins a new batch.
   void FlushLater();
   void Flush();
   void SealTracking();
@@ -106,6 +126,8 @@ class Writer {
   Platform platform_;
   Caller& caller_;
   State state_ = State::kWorking;
+  base::Ring<Unconverted> unconverted_;
+  Place next_place_ = Place::kAnywhere;
   // The open batch.
   Batch open_;
   std::optional<stream::ChunkBuilder> builder_;  // Set if it has messages.
@@ -114,7 +136,7 @@ class Writer {
   bool has_attendance_changed_ = false;
 
   base::Ring<Batch> sent_;
-  size_t unanswered_bytes_ = 0;  // Including the open batch.
+  size_t unanswered_bytes_ = 0;  // Including the open batch and unconverted_.
   size_t last_chunk_bytes_ = 0;
   // Doubles whenever it is reached, as in RabbitMQ. Clients expect that a first burst of entries
   // has several chunks.
@@ -125,6 +147,7 @@ class Writer {
   base::Ring<QueuePublisher*> no_room_;
   replication::RequestId probe_;
   bool is_flush_due_ = false;
+  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker::streams

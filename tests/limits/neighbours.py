@@ -10,6 +10,7 @@ from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
 
 LARGE = b"x" * 6_000_000
+MANY_HEADERS = {f"{number:x}": Value("t", True) for number in range(4000)}
 
 
 def declare(client, name, target, exchange="", exclusive=False):
@@ -148,6 +149,40 @@ class NeighboursTest(unittest.TestCase):
 
         self.assertLess(setup.next(TIMEOUT).fields["message-count"], 25)
         await_that(lambda: self.length(setup) == 50, "all messages arrive")
+
+    def declare_streams(self, client, count):
+        for number in range(count):
+            client.ask("queue.declare", {"queue": f"s{number}", "durable": True,
+                                         "arguments": {"x-queue-type": Value("S", "stream")}})
+            client.ask("queue.bind", {"queue": f"s{number}", "exchange": "amq.fanout"})
+
+    def test_copies_for_streams_are_converted_in_turns(self):
+        (quiet, _), client = self.connect_to_slow_vhost(), self.node.client()
+        self.declare_streams(client, 300)
+        client.ask("confirm.select", {})
+        self.node.group.freeze()
+        for number in range(3):
+            client.publish("amq.fanout", "", b"%d" % number, headers=MANY_HEADERS)
+        self.node.group.thaw()
+
+        for _ in range(30):
+            quiet.ask("basic.qos", {"prefetch-count": 1})
+
+        self.assertIsNone(client.next(0.001), "the neighbour has waited for the copies")
+        while client.next(TIMEOUT).fields["delivery-tag"] < 3:
+            pass
+        client.ask("basic.qos", {"prefetch-count": 3})
+        client.ask("basic.consume", {"queue": "s299", "arguments": {"x-stream-offset": Value("S", "first")}})
+        self.assertEqual([client.next(TIMEOUT).body for _ in range(3)], [b"0", b"1", b"2"])
+
+    def test_a_message_counts_as_memory_until_all_of_it_is_written(self):
+        client = self.node.client()
+        self.declare_streams(client, 1)
+        client.publish_confirmed("s0", [LARGE])
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 100000000}')
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.say("basic.consume", {"queue": "s0", "arguments": {"x-stream-offset": Value("S", "first")}})
+        await_that(lambda: self.used_memory() > 0.99 * len(LARGE), "the whole message is charged", 10)
 
     def test_many_connections_that_are_slow_to_route_take_turns_with_other_vhosts(self):
         (setup, key), quiet = self.connect_to_slow_vhost(), self.node.client()
