@@ -15,6 +15,8 @@ SocketClient::SocketClient(const ClientPlatform* platform, uint64_t id, Peer pee
 void SocketClient::TakeOutput(base::BytesChain* out, size_t /*bytes_max*/) {
   if (output_.empty()) return;
   has_sent_ = true;
+  pinned_ = (unwritten_ > 0 ? std::max(unwritten_, last_taken_) : 0) + output_.size();
+  last_taken_ = output_.size();
   unwritten_ += output_.size();
   sent_bytes_ += output_.size();
   output_.MoveTo(out);
@@ -25,6 +27,7 @@ void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
   const bool had_room = TakesMessages();
   const bool was_full = OutputIsFull();
   unwritten_ = left;
+  if (left <= last_taken_) pinned_ = left == 0 ? 0 : last_taken_;
   ChargeBuffers();
   if (left > 0) AbortIfOverQuota();
   if (was_full && !OutputIsFull()) Resume();

@@ -97,7 +97,8 @@ class SocketClient : public net::Conversation, public ClientContext {
   size_t unsent_bytes() const { return output_.size() + unwritten_; }
   static constexpr size_t kChargeStepBytes = 32 << 10;  // So small messages cost nothing.
   void ChargeBuffers() {
-    const size_t bytes = (unsent_bytes() + kept_input_) / kChargeStepBytes * kChargeStepBytes;
+    const size_t bytes =
+        (output_.size() + pinned_ + kept_input_) / kChargeStepBytes * kChargeStepBytes;
     if (bytes != buffers_.bytes()) OnBuffersChanged(bytes);
   }
   void OnBuffersChanged(size_t bytes);
@@ -107,6 +108,10 @@ class SocketClient : public net::Conversation, public ClientContext {
   FrameBudget budget_{this, &wake_};
   OutputQueue output_;
   size_t unwritten_ = 0;  // Taken, and not written yet.
+  // The unwritten rest of a message keeps all of it in memory. So the bytes of one
+  // TakeOutput() count until all of them are written.
+  size_t pinned_ = 0;
+  size_t last_taken_ = 0;
   size_t kept_input_ = 0;
   QuotaCharge buffers_;
   uint64_t received_bytes_ = 0;
