@@ -12,8 +12,9 @@
 namespace warren::broker {
 namespace {
 
-constexpr uint32_t kWaitingMax = 2000;                             // Replays of one vhost.
-constexpr uint64_t kOverheadBytes = 1024;                          // Of a replay.
+constexpr uint32_t kWaitingMax = 2000;       // Replays of one vhost.
+constexpr uint64_t kOverheadBytes = 1024;    // Of a replay.
+constexpr size_t kMessagesPerTick = 40'000;  // Of one vhost, after a wait for its quotas.
 constexpr uint64_t kBatchBytesMax = 2 * RecentHistory::kBytesMax;  // Of all queues together.
 
 }  // namespace
@@ -36,6 +37,7 @@ class ExchangeHistory::Replay final : public QueuePublisher {
   ~Replay() override { handle_->Forget(this); }
 
   const std::string& vhost() const { return handle_->queue()->vhost; }
+  size_t left() const { return messages_.size(); }
   bool IsWaiting() const { return !messages_.empty(); }
   bool IsDone() const { return messages_.empty() && unanswered_ == 0; }
 
@@ -122,8 +124,13 @@ void ExchangeHistory::OnChanges(const Topology& topology,
 
 void ExchangeHistory::Tick() {
   waiting_.clear();
+  std::map<std::string, size_t> published;  // By vhost.
   for (const std::unique_ptr<Replay>& replay : replays_) {
-    replay->Continue();
+    if (size_t& count = published[replay->vhost()]; count < kMessagesPerTick) {
+      const size_t before = replay->left();
+      replay->Continue();
+      count += before - replay->left();
+    }
     if (replay->IsWaiting()) ++waiting_[replay->vhost()];
   }
   std::erase_if(replays_, [](const auto& replay) { return replay->IsDone(); });

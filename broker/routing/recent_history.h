@@ -30,8 +30,8 @@ class RecentHistory {
  public:
   // The limit for one exchange, if there are up to four. The newest message always remains.
   static constexpr size_t kBytesMax = size_t{16} << 20;
-  // More exchanges share this limit equally, because any user can declare thousands. A message
-  // that is larger than the share of its exchange is not kept.
+  // Vhosts share this limit equally, and so do the exchanges of a vhost, because any user can
+  // declare thousands. A message that is larger than the share of its exchange is not kept.
   static constexpr size_t kSharedBytesMax = 4 * kBytesMax;
 
   // `length`: see RecentHistoryLength().
@@ -48,12 +48,16 @@ class RecentHistory {
     std::deque<RecentMessage> messages;
     size_t bytes = 0;
   };
-  using Name = std::pair<std::string, std::string>;
+  using Histories = std::map<std::string, History, std::less<>>;  // By exchange.
 
+  const History* FindHistory(std::string_view vhost, std::string_view exchange) const;
+  size_t ShareIn(const Histories& vhost) const {
+    return kSharedBytesMax / vhosts_.size() / vhost.size();
+  }
   void DropOldest(History* history);
 
-  std::map<Name, History> histories_;
-  size_t bytes_ = 0;  // Of all exchanges.
+  std::map<std::string, Histories, std::less<>> vhosts_;  // None is empty.
+  size_t bytes_ = 0;                                      // Of all exchanges.
 };
 
 }  // namespace warren::broker

@@ -67,6 +67,13 @@ TEST(RecentHistoryTest, ManyExchangesShareTheMemory) {
   EXPECT_LT(history.Find("/", "3")->size(), before) << "its share is smaller now";
 }
 
+TEST(RecentHistoryTest, TheExchangesOfAVhostDoNotShrinkThoseOfAnother) {
+  RecentHistory history;
+  for (int i = 0; i < 10'000; ++i) history.Note("hostile", std::to_string(i), 20, MessageOf("x"));
+  history.Note("quiet", "e", 20, MessageOf(std::string(1 << 20, 'x')));
+  EXPECT_THAT(SizesOf(history.Find("quiet", "e")), ElementsAre(1 << 20));
+}
+
 TEST(RecentHistoryTest, LengthZeroKeepsNothing) {
   RecentHistory history;
   history.Note("/", "e", 0, MessageOf("x"));
