@@ -122,11 +122,14 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   options.source.uses_get = queue.auto_delete;
   options.source.is_quorum_queue = queue.type == cluster::QueueType::kQuorum;
   const amqp::Value* const version = run_->ServerProperties(links::End::kSource).Find("version");
-  options.may_hide_consumers = options.source.is_quorum_queue && version != nullptr &&
-                               version->AsString() != nullptr &&
-                               version->AsString()->starts_with("3.");
+  const bool is_version_3 = version != nullptr && version->AsString() != nullptr &&
+                            version->AsString()->starts_with("3.");
+  options.may_hide_consumers = is_version_3;
+  options.source.must_not_cancel = is_version_3 && queue.config.single_active_consumer &&
+                                   !options.source.is_quorum_queue &&
+                                   !run_->Supports(links::End::kSource, broker::kLinksCapability);
   options.source.prefetch = upstream().prefetch;
-  options.source.delivery_limit = upstream().delivery_limit;
+  if (options.source.is_quorum_queue) options.source.delivery_limit = upstream().delivery_limit;
   options.rate_limit = upstream().rate_limit;
   options.is_wanted = false;
   options.on_accepted = [this] {

@@ -133,11 +133,14 @@ void MoveStop::AwaitSuccessor() {
 // The successor has newer messages, and could not move them either. Messages that the destination
 // has refused for their content have lost their place already.
 bool MoveStop::WaitsForRoomBeforeSuccessor() const {
-  if (!can_be_followed_ || !is_overtaken_) return false;
+  // A blocked destination would store the messages of a closed connection later, a second time.
+  const bool is_blocked = run_->IsBlocked(links::End::kDestination);
+  if (!can_be_followed_ || !(is_overtaken_ || (is_blocked && link_.handover->HasSuccessor())))
+    return false;
   links::LinkStatus status;
   link_.transfer->Describe(&status);
   return status.held_messages > status.isolated_messages &&
-         (!link_.transfer->AwaitsAnswers() || run_->IsBlocked(links::End::kDestination));
+         (!link_.transfer->AwaitsAnswers() || is_blocked);
 }
 
 // A quorum queue of RabbitMQ does not count the consumers that wait to become active.

@@ -132,7 +132,8 @@ bool SourceConsumer::MustEnd(Demand demand) const {
 
 // Each message that arrives after the look returns once, which counts for its delivery limit.
 void SourceConsumer::EndConsumer() {
-  if (!EndsQuietly() || taken_ >= granted_ || (is_overtaken_ && !IsIdle()))
+  const bool gets_no_more = taken_ >= granted_ || (is_overtaken_ && !IsIdle());
+  if (!EndsQuietly() || (gets_no_more && !options_.must_not_cancel))
     return Cancel(std::exchange(tag_, ""));
   if (!IsIdle() || is_looking_) return;
   if (is_quiet_) {
@@ -160,9 +161,10 @@ void SourceConsumer::SetPrefetch(uint16_t prefetch) {
 
 void SourceConsumer::Tick() {
   // A slow destination can delay the end of the consumer for longer than the source's timeout.
-  if (EndsQuietly() && !is_changing_) Acknowledge();
+  if (EndsQuietly() && !options_.must_not_cancel && !is_changing_) Acknowledge();
   const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
-  is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty();
+  is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty() &&
+              !options_.must_not_cancel;
 }
 
 // A consumer that is replaced is cancelled afterwards, so that an auto-delete queue stays.

@@ -41,6 +41,9 @@ class SourceConsumer {
     // Uses basic.get, because a broker deletes an auto-delete queue when its consumer ends.
     bool uses_get = false;
     bool is_quorum_queue = false;  // The source queue is known to be one.
+    // If the single active consumer of a classic queue is cancelled, RabbitMQ 3 gives the backlog
+    // to no other consumer, and the next message crashes the queue. Ending the channel is safe.
+    bool must_not_cancel = false;
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
     // For a consumer that begins during SetSharing().
@@ -87,7 +90,9 @@ class SourceConsumer {
   bool SeesManyReturns() const { return sees_many_returns_; }
   bool is_warren() const { return is_warren_; }
   // Returns true if acknowledgements wait before the consumer ends.
-  bool EndsQuietly() const { return !is_warren_ && options_.is_quorum_queue; }
+  bool EndsQuietly() const {
+    return (!is_warren_ && options_.is_quorum_queue) || options_.must_not_cancel;
+  }
   // Returns true while messages are taken with basic.get.
   bool Polls() const { return options_.uses_get && (!is_queue_kept_ || settled_ < last_returned_); }
   bool is_consuming() const { return !tag_.empty(); }

@@ -3,7 +3,8 @@
 import concurrent.futures
 import time
 
-from tests.harness import runner
+from tests.harness import rabbitmq, runner
+from tests.harness.programs import Missing
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
@@ -14,11 +15,16 @@ TTL_MS = 59_000  # Less than a minute, so the old link waits for the next one.
 LONGER_THAN_A_STALL = 17  # In seconds.
 
 
-class RabbitMqTest(MoveTest):
+class HandoverTest(MoveTest):
     only_if_named = WITH_RABBITMQ
+    is_version_3 = False
 
     def setUp(self):
-        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
+        try:
+            installation = rabbitmq.find(with_mirrors=self.is_version_3)
+        except Missing as why:
+            self.skipTest(str(why))
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True, installation=installation)
         self.await_api()
         self.new = one_node(self.enterContext, "new")
         self.sent = 0
@@ -70,6 +76,19 @@ class RabbitMqTest(MoveTest):
         self.new.ctl("set_vm_memory_high_watermark", "0.6")
         self.take_all()
 
+
+class Version3RabbitMqTest(HandoverTest):
+    is_version_3 = True
+
+    def test_a_single_active_consumer_with_a_backlog_is_not_cancelled(self):
+        self.start("classic", single_active_consumer=True)
+        self.check_alarm()
+        self.publish(1)
+        self.take_all()
+        self.assertNotIn("badmatch", self.old.log())
+
+
+class RabbitMqTest(HandoverTest):
     def test_an_old_link_that_waits_for_room_goes_first(self):
         self.new.ctl("set_policy", "short", "^q$", '{"max-length": 60, "overflow": "reject-publish"}')
         self.start("classic", single_active_consumer=True)
