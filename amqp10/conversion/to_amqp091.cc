@@ -50,10 +50,13 @@ Amqp091Message ToAmqp091::Convert(const base::Bytes& message, const Options& opt
   PutAllButHeaders(sections, annotations);
   InsertHeaders(options);
   amqp::PutInteger(out_.data(), flags_);
+  const bool is_opaque =
+      is_amqp && sections.body_kind == Section::kData && sections.body_sections == 1;
   return {.exchange = ShortName(annotations.exchange, ""),
           .routing_key = ShortName(annotations.routing_key, options.default_routing_key),
           .properties = out_,
-          .body = is_amqp ? BodyOf(message, sections) : message};
+          .body = is_amqp ? BodyOf(message, sections) : message,
+          .parsed_bytes = message.size() - (is_opaque ? sections.body.size() : 0)};
 }
 
 void ToAmqp091::AddField(std::string_view name, Origin origin, const Value& value) {

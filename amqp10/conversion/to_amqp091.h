@@ -20,6 +20,7 @@ struct Amqp091Message {
   std::string_view routing_key;
   std::string_view properties;  // Flags and list.
   base::Bytes body;
+  size_t parsed_bytes = 0;  // The time of the conversion can grow with these.
 };
 
 // Keep one object for many messages: it reuses its memory. Thread safety: a plain value.

@@ -67,6 +67,14 @@ TEST_F(ToAmqp091Test, ValuesAndSequencesStayEncoded) {
   }
 }
 
+TEST_F(ToAmqp091Test, OnlyASingleDataSectionIsNotParsed) {
+  for (const char* hex : {"005375a0026869", "00537645 00537645", "005375a000 005375a000", "6869"}) {
+    stored_ = FromHex(hex);
+    Convert();
+    EXPECT_EQ(message_.parsed_bytes, message_.body == "hi" && stored_ != "hi" ? 0 : stored_.size());
+  }
+}
+
 TEST_F(ToAmqp091Test, BytesThatAreNotAmqpBecomeTheBody) {
   options_.stream_offset = 7;
   for (const char* hex : {"", "68656c6c6f", "005370c0020141 005375a00268", "005375a000 00537345"}) {

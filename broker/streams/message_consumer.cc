@@ -11,7 +11,8 @@ namespace {
 constexpr size_t kBytesPerTurn = size_t{256} << 10;
 // See VhostTurns.
 constexpr uint64_t kStepsPerMessage = 50;
-constexpr uint64_t kStepsPerHeadByte = 2;
+constexpr uint64_t kStepsPerParsedByte = 2;
+constexpr uint64_t kStepsPerTurn = 400'000;
 
 }  // namespace
 
@@ -126,7 +127,8 @@ void MessageConsumer::Deliver() {
   uint64_t steps = 0;
   std::vector<replication::DeliveredMessage> messages;
   size_t bytes = 0;
-  while (credit_ > 0 && bytes < kBytesPerTurn && bytes_since_grant_ < queue::kBytesPerGrantMax) {
+  const auto has_time = [&] { return bytes < kBytesPerTurn && steps < kStepsPerTurn; };
+  while (credit_ > 0 && has_time() && bytes_since_grant_ < queue::kBytesPerGrantMax) {
     base::Bytes stored;
     const std::optional<stream::Record> record = NextRecord(&stored);
     if (!record) break;
@@ -145,14 +147,13 @@ void MessageConsumer::Deliver() {
                                   base::BytesChain(message.body))});
     if (!selection_.resume_as.empty()) unacknowledged_.Insert(record->offset.value());
     --credit_;
-    steps += kStepsPerMessage +
-             kStepsPerHeadByte * (stored.size() - std::min(stored.size(), message.body.size()));
+    steps += kStepsPerMessage + kStepsPerParsedByte * message.parsed_bytes;
     bytes += messages.back().content.size();
     bytes_since_grant_ += messages.back().content.size();
   }
   turns.Count(vhost, steps);
   if (!messages.empty()) {
-    if (bytes >= kBytesPerTurn || is_draining_) DeliverLater();
+    if (!has_time() || is_draining_) DeliverLater();
     platform_.traffic->delivered += messages.size();
     consumer_->OnDelivered(*platform_.handle, messages);
   } else if (std::exchange(is_draining_, false)) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "amqp10/conversion/names.h"
 #include "broker/messages/message.h"
 
 namespace warren::broker::streams {
@@ -21,7 +22,10 @@ constexpr size_t kBatchesMax = 64;
 // With so many batches in flight, the network and the disks work at the same time.
 constexpr size_t kPipelinedBatches = 3;
 constexpr size_t kBytesPerItem = 16;  // Counted for each entry and offset, beside its own bytes.
-constexpr uint64_t kStepsPerHeader = 30;  // See VhostTurns.
+// See VhostTurns.
+constexpr uint64_t kStepsPerHeader = 30;
+constexpr uint64_t kStepsPerEncodedByte = 2;
+constexpr uint64_t kCopiedBytesPerStep = 32;
 constexpr absl::Duration kProbeTimeout = absl::Seconds(5);
 
 }  // namespace
@@ -143,9 +147,11 @@ void Writer::Convert(QueuePublisher* publisher, PublishTicket ticket, queue::New
   if (open_.call.time) Seal();
   const std::string_view head = platform_.shard->from_amqp091.Convert(
       parsed->exchange(), parsed->routing_key(), properties, body);
-  platform_.shard->writing.Count(
-      caller_.queue()->vhost,
-      parsed->properties().size() + kStepsPerHeader * platform_.shard->from_amqp091.header_count());
+  const bool parses_body = properties.Text(amqp::Property::kType) == amqp10::kEncodedBodyType;
+  const uint64_t steps =
+      parsed->properties().size() + kStepsPerHeader * platform_.shard->from_amqp091.header_count() +
+      (parses_body ? kStepsPerEncodedByte * body.size() : body.size() / kCopiedBytesPerStep);
+  platform_.shard->writing.Count(caller_.queue()->vhost, steps);
 
   const std::optional<uint32_t> position =
       MakeRoom(publisher, ticket, stream::kMessagePrefixBytes + head.size() + body.size());

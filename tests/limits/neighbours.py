@@ -156,24 +156,34 @@ class NeighboursTest(unittest.TestCase):
                                          "arguments": {"x-queue-type": Value("S", "stream")}})
             client.ask("queue.bind", {"queue": f"s{number}", "exchange": "amq.fanout"})
 
-    def test_copies_for_streams_are_converted_in_turns(self):
+    def cpu_ticks(self):
+        return sum(map(int, (self.process() / "stat").read_text().rsplit(")", 1)[1].split()[11:13]))
+
+    def check_conversion_takes_turns(self, streams, body, **properties):
+        """A neighbour is served before half of the work is done."""
         (quiet, _), client = self.connect_to_slow_vhost(), self.node.client()
-        self.declare_streams(client, 300)
+        self.declare_streams(client, streams)
         client.ask("confirm.select", {})
-        self.node.group.freeze()
+        before = self.cpu_ticks()
         for number in range(3):
-            client.publish("amq.fanout", "", b"%d" % number, headers=MANY_HEADERS)
-        self.node.group.thaw()
-
-        for _ in range(30):
+            client.publish("amq.fanout", "", body, **properties, **{"message-id": str(number)})
+        await_that(lambda: self.cpu_ticks() > before + 5, "the work has begun")
+        for _ in range(3):
             quiet.ask("basic.qos", {"prefetch-count": 1})
-
-        self.assertIsNone(client.next(0.001), "the neighbour has waited for the copies")
+        served = self.cpu_ticks()
         while client.next(TIMEOUT).fields["delivery-tag"] < 3:
             pass
+
+        self.assertLess(served - before, (self.cpu_ticks() - before) / 2)
         client.ask("basic.qos", {"prefetch-count": 3})
-        client.ask("basic.consume", {"queue": "s299", "arguments": {"x-stream-offset": Value("S", "first")}})
-        self.assertEqual([client.next(TIMEOUT).body for _ in range(3)], [b"0", b"1", b"2"])
+        client.ask("basic.consume", {"queue": "s9", "arguments": {"x-stream-offset": Value("S", "first")}})
+        self.assertEqual([client.next(TIMEOUT).properties["message-id"] for _ in range(3)], ["0", "1", "2"])
+
+    def test_headers_for_streams_are_converted_in_turns(self):
+        self.check_conversion_takes_turns(500, b"", headers=MANY_HEADERS)
+
+    def test_encoded_bodies_for_streams_are_checked_in_turns(self):
+        self.check_conversion_takes_turns(500, b"\0\x53\x76\x45" * 15_000, type="amqp-1.0")
 
     def test_a_message_counts_as_memory_until_all_of_it_is_written(self):
         client = self.node.client()
