@@ -29,6 +29,8 @@ void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
   unwritten_ = left;
   if (left <= last_taken_) pinned_ = left == 0 ? 0 : last_taken_;
   ChargeBuffers();
+  holds_back_ = pinned_ >= config().output_bytes_high && buffers_.quota() != nullptr &&
+                !buffers_.quota()->HasSpareMemory();
   if (left > 0) AbortIfOverQuota();
   if (was_full && !OutputIsFull()) Resume();
   if (!had_room && TakesMessages()) ResumeDeliveries();

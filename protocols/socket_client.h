@@ -35,7 +35,9 @@ class SocketClient : public net::Conversation, public ClientContext {
   void OnDeadline(base::MonotonicTime now) final;
 
   ConnectionRow Describe() const override;
-  bool TakesMessages() const final { return unsent_bytes() < config().output_bytes_high; }
+  bool TakesMessages() const final {
+    return unsent_bytes() < config().output_bytes_high && !holds_back_;
+  }
   bool TakesReplies() const final { return !OutputIsFull(); }
 
   OutputQueue& output() { return output_; }
@@ -112,6 +114,7 @@ class SocketClient : public net::Conversation, public ClientContext {
   // TakeOutput() count until all of them are written.
   size_t pinned_ = 0;
   size_t last_taken_ = 0;
+  bool holds_back_ = false;  // Near the quota, a large message is written before the next one.
   size_t kept_input_ = 0;
   QuotaCharge buffers_;
   uint64_t received_bytes_ = 0;
