@@ -210,6 +210,10 @@ void ConnectedRun::Stop(base::Callback<void()> stopped) {
 }
 
 void ConnectedRun::Close() {
+  // Such a consumer holds its acknowledgements back while it waits for its end. This sends them.
+  if (!is_over_ && !stopped_.empty() && transfer() != nullptr &&
+      transfer()->source().options().must_not_cancel)
+    transfer()->Drain([] {});
   if (std::exchange(is_over_, true)) return;
   wake_->Cancel();
   check_->Cancel();
