@@ -150,15 +150,34 @@ class Handle final : public ShardHandle, public StreamHandle {
   bool is_gone_ = false;
 };
 
+// One message can take hundreds of milliseconds, and a request of another client needs several
+// turns. So a vhost pauses for as long as such a turn has taken. `began` is set during a turn.
+void PostTurn(LinkContext* context,
+              const std::shared_ptr<std::optional<base::MonotonicTime>>& began,
+              VhostTurns::Task task) {
+  constexpr absl::Duration kLongTurn = absl::Milliseconds(20);
+  const base::MonotonicTime now = context->shard->clock().Now();
+  const absl::Duration taken = now - began->value_or(now);
+  auto turn = [context, began, task = std::move(task)]() mutable {
+    *began = context->shard->clock().Now();
+    task();
+    began->reset();
+  };
+  if (taken < kLongTurn) return context->defer(std::move(turn));
+  context->shard->CallAt(now + taken, std::move(turn));
+}
+
 }  // namespace
 
 SessionHandles::MakeHandleFn HandleMaker(uint64_t random, PlantedBug bug) {
-  return [shard = std::make_shared<ShardState>(
+  return [began = std::make_shared<std::optional<base::MonotonicTime>>(),
+          shard = std::make_shared<ShardState>(
               ShardState{.writer = WriterId(random), .planted_bug = bug})](
              LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
              std::shared_ptr<QueueTraffic> traffic) -> std::unique_ptr<ShardHandle> {
     for (VhostTurns* turns : {&shard->writing, &shard->delivering})
-      turns->Begin([context](VhostTurns::Task task) { context->defer(std::move(task)); });
+      turns->Begin(
+          [context, began](VhostTurns::Task task) { PostTurn(context, began, std::move(task)); });
     return std::make_unique<Handle>(context, std::move(queue), std::move(traffic), shard);
   };
 }

@@ -11,6 +11,7 @@ namespace {
 constexpr size_t kBytesPerTurn = size_t{256} << 10;
 // See VhostTurns.
 constexpr uint64_t kStepsPerMessage = 50;
+constexpr uint64_t kStepsPerRecord = 2;
 constexpr uint64_t kStepsPerParsedByte = 2;
 constexpr uint64_t kStepsPerTurn = 400'000;
 
@@ -89,11 +90,15 @@ void MessageConsumer::StorePosition() {
       {selection_.resume_as, unacknowledged_.First().value_or(next_.value()), selection_.owner});
 }
 
-std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message) {
+std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, uint64_t* steps) {
   while (const StreamChunk* const chunk = subscription_->Peek(next_)) {
     const std::string_view data = chunk->data.view();
     const std::tuple place(chunk->header.first_offset, data.data(), data.size());
-    if (std::exchange(records_of_, place) != place) records_ = {chunk->header.first_offset, data};
+    if (std::exchange(records_of_, place) != place) {
+      records_ = {chunk->header.first_offset, data};
+      // The consumer may skip all of them.
+      *steps += kStepsPerRecord * (uint64_t{chunk->header.records} + chunk->header.entries);
+    }
     const std::optional<stream::Record> record = records_.Next();
     if (!record) {
       subscription_->Next();
@@ -130,7 +135,7 @@ void MessageConsumer::Deliver() {
   const auto has_time = [&] { return bytes < kBytesPerTurn && steps < kStepsPerTurn; };
   while (credit_ > 0 && has_time() && bytes_since_grant_ < queue::kBytesPerGrantMax) {
     base::Bytes stored;
-    const std::optional<stream::Record> record = NextRecord(&stored);
+    const std::optional<stream::Record> record = NextRecord(&stored, &steps);
     if (!record) break;
     if (record->offset > next_ && !selection_.resume_as.empty() &&
         selection_.filter_values.empty()) {
