@@ -1,5 +1,6 @@
 #include "broker/streams/handle.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -156,6 +157,7 @@ void PostTurn(LinkContext* context,
               const std::shared_ptr<std::optional<base::MonotonicTime>>& began,
               VhostTurns::Task task) {
   constexpr absl::Duration kLongTurn = absl::Milliseconds(20);
+  constexpr absl::Duration kPauseMax = absl::Seconds(1);  // The process may have been suspended.
   const base::MonotonicTime now = context->shard->clock().Now();
   const absl::Duration taken = now - began->value_or(now);
   auto turn = [context, began, task = std::move(task)]() mutable {
@@ -164,7 +166,7 @@ void PostTurn(LinkContext* context,
     began->reset();
   };
   if (taken < kLongTurn) return context->defer(std::move(turn));
-  context->shard->CallAt(now + taken, std::move(turn));
+  context->shard->CallAt(now + std::min(taken, kPauseMax), std::move(turn));
 }
 
 }  // namespace

@@ -162,9 +162,13 @@ void Subscription::KeepOnly(size_t bytes_max) {
     Held held = PopFront();
     if (held.Cost() > room) {
       next_read_->from = held.read_from;
-      if (auto part = wanted_ ? PartOf(held.chunk, *wanted_, room) : std::nullopt) {
+      // Finding the part takes a step for each entry. Without one, the chunk is read again.
+      VhostTurns& turns = owner_.shard_.delivering;
+      const std::string& vhost = owner_.caller_.queue()->vhost;
+      if (!wanted_ || room <= sizeof(StreamChunk) || turns.MustWait(vhost)) break;
+      turns.Count(vhost, std::max<uint64_t>(held.chunk.header.entries, held.chunk.header.records));
+      if (auto part = PartOf(held.chunk, *wanted_, room))
         kept.push_back({*std::move(part), held.read_from});
-      }
       break;
     }
     room -= held.Cost();

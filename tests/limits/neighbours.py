@@ -3,9 +3,11 @@
 import pathlib
 import re
 import socket
+import struct
 import unittest
 
 from tests.harness.amqp.wire import Value
+from tests.harness.stream_app import StreamApp
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
 
@@ -184,6 +186,38 @@ class NeighboursTest(unittest.TestCase):
 
     def test_encoded_bodies_for_streams_are_checked_in_turns(self):
         self.check_conversion_takes_turns(500, b"\0\x53\x76\x45" * 15_000, type="amqp-1.0")
+
+    def test_records_that_consumers_skip_are_read_in_turns(self):
+        self.node = self.enterContext(Node(settings={"shards": 1}, management=True, streams=True))
+        (quiet, _), client = self.connect_to_slow_vhost(), self.node.client()
+        self.declare_streams(client, 1)
+        app, records = StreamApp(self.node), 65_535
+        self.addCleanup(app.close)
+        app.declare_publisher(0, "s0")
+        app.append(0, 1, struct.pack(">BHII", 0x80, records, 4 * records, 4 * records) + bytes(4 * records))
+        channels = range(2, 1502)
+        for channel in channels:
+            client.say("channel.open", {}, channel)
+            client.say("basic.qos", {"prefetch-count": 1}, channel)
+        client.ask("basic.qos", {"prefetch-count": 1})
+        self.node.group.freeze()
+        before = self.cpu_ticks()
+        for channel in channels:
+            client.say("basic.consume", {"queue": "s0", "arguments": {"x-stream-offset": Value("l", records - 1)}}, channel)
+        self.node.group.thaw()
+
+        longest = 0  # The CPU time of the node during one request of the neighbour.
+
+        def have_all_arrived():
+            nonlocal longest
+            began = self.cpu_ticks()
+            quiet.ask("basic.qos", {"prefetch-count": 1})
+            longest = max(longest, self.cpu_ticks() - began)
+            client.next(0.01)
+            return all(any(frame.name == "basic.deliver" for frame in client.connection.inbox[each]) for each in channels)
+
+        await_that(have_all_arrived, "each consumer has its message")
+        self.assertLess(longest, (self.cpu_ticks() - before) / 4)
 
     def test_a_message_counts_as_memory_until_all_of_it_is_written(self):
         client = self.node.client()
