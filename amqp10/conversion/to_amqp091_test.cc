@@ -68,10 +68,13 @@ TEST_F(ToAmqp091Test, ValuesAndSequencesStayEncoded) {
 }
 
 TEST_F(ToAmqp091Test, OnlyASingleDataSectionIsNotParsed) {
-  for (const char* hex : {"005375a0026869", "00537645 00537645", "005375a000 005375a000", "6869"}) {
+  stored_ = FromHex("005375a0026869");
+  Convert();
+  EXPECT_EQ(message_.parsed_bytes, 0u);
+  for (const char* hex : {"00537645 00537645", "005375a000 005375a000", "6869"}) {
     stored_ = FromHex(hex);
     Convert();
-    EXPECT_EQ(message_.parsed_bytes, message_.body == "hi" && stored_ != "hi" ? 0 : stored_.size());
+    EXPECT_EQ(message_.parsed_bytes, bytes_.size());
   }
 }
 
