@@ -17,6 +17,12 @@ constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 constexpr absl::Duration kSweepInterval = absl::Milliseconds(500);
 constexpr uint32_t kAnswerBytesMax = 1 << 20;
 constexpr size_t kReadsPerAnswerMax = 64;
+constexpr size_t kBytesPerComparedEntry = 4 << 10;  // Bounds what is read in vain.
+
+size_t EntriesMax(const ReadCall& call) {
+  if (call.filter_values.empty()) return UINT32_MAX;
+  return std::max<size_t>(kFilterStepsMax / call.filter_values.size(), 1);
+}
 
 StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTimes& clock) {
   return {.header = {.entries = record.content.entries,
@@ -41,7 +47,8 @@ void ReadService::Read(const Asker& asker, ReadCall call) {
     return asker.Refuse(group_, absl::StatusCode::kUnavailable, "the disk of this replica hangs",
                         group_->leader());
   }
-  call.bytes_max = std::min(call.bytes_max, kAnswerBytesMax);
+  call.bytes_max = static_cast<uint32_t>(std::min<size_t>(
+      {call.bytes_max, kAnswerBytesMax, EntriesMax(call) * kBytesPerComparedEntry}));
   if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
   call.from = segments_.FirstKeptFrom(call.from);
   const raft::Index from = call.from;
@@ -125,6 +132,7 @@ void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> en
                                                         : stream::FilterMatcher::Unfiltered::kSkip);
   for (const std::string& value : call.filter_values) matcher.Add(value);
   ReadResult result = {.next = call.from, .last_chunk = segments_.last_chunk().offset};
+  entries = entries.first(std::min(entries.size(), EntriesMax(call)));
   result.chunks.reserve(entries.size());
   size_t bytes = 0;
   for (const raft::Entry& entry : entries) {

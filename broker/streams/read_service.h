@@ -14,6 +14,9 @@
 
 namespace warren::broker::streams {
 
+// One answer compares at most so many filter values with chunks.
+inline constexpr size_t kFilterStepsMax = 4096;
+
 // Knows no consumer, only pending calls: each call states its position. So a consumer can continue
 // on another replica at any time. A call at the end of the stream waits, and gets the next chunks
 // without a read of the log.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/planted_bug.h"
+#include "broker/streams/read_service.h"
 #include "broker/streams/shared_chunk.h"
 #include "raft/quorum.h"
 
@@ -99,6 +100,7 @@ void Subscription::StopReading() {
   KeepOnly(0);
   owner_.caller_.GiveUp(std::exchange(reading_, {}));
   next_read_.reset();
+  awaits_turn_ = false;
   unread_ = {};
 }
 
@@ -205,8 +207,26 @@ Subscription::Held Subscription::PopFront() {
   return held;
 }
 
+// A filter that matches nothing reads the whole stream without any credit.
+bool Subscription::HasTurnToFilter() {
+  constexpr uint64_t kStepsPerValue = 10;  // Each read encodes and hashes it.
+  VhostTurns& turns = owner_.shard_.delivering;
+  const std::string& vhost = owner_.caller_.queue()->vhost;
+  if (!turns.MustWait(vhost)) {
+    turns.Count(vhost, kFilterStepsMax + kStepsPerValue * next_read_->filter_values.size());
+    return true;
+  }
+  if (std::exchange(awaits_turn_, true)) return false;
+  turns.Wait(vhost, start_.Guard([this] {
+    awaits_turn_ = false;
+    Read();
+  }));
+  return false;
+}
+
 void Subscription::Read() {
   if (!next_read_ || !reading_.IsNone() || chunks_bytes_ > next_read_->bytes_max) return;
+  if (!next_read_->filter_values.empty() && !HasTurnToFilter()) return;
   const absl::Duration timeout =
       absl::FromChrono(read_timeout_.limit()) * owner_.caller_.context().shard->timeout_factor();
   reading_ = owner_.caller_.Ask<ReadResult>(

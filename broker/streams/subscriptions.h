@@ -51,6 +51,7 @@ class Subscription final : public StreamSubscription {
   void KeepOnly(size_t bytes_max);
   void PushBack(Held held);
   Held PopFront();
+  bool HasTurnToFilter();
   void Read();
   void OnRead(absl::StatusOr<ReadResult> result);
   void OnRole(const WatchResult::Role* role);  // Null: the stream does not know the member.
@@ -65,6 +66,7 @@ class Subscription final : public StreamSubscription {
 
   std::optional<ReadCall> next_read_;  // Set while it has started.
   replication::RequestId reading_;
+  bool awaits_turn_ = false;
   base::GrowingTimeout read_timeout_;
   base::Ring<Held> chunks_;
   size_t chunks_bytes_ = 0;
