@@ -11,8 +11,10 @@ namespace {
 
 // A consumer repeats its call more often than this, unless it has ended.
 constexpr absl::Duration kWaitMax = absl::Minutes(2);
-// Ended consumers leave their calls behind, each with its filter. Beyond this size, all waiting
-// calls must be repeated, at most once in kSweepInterval.
+// Ended consumers leave their calls behind, and no quota counts these. So they keep only small
+// filters. Beyond kWaitingBytesMax, all waiting calls must be repeated, at most once in
+// kSweepInterval.
+constexpr size_t kKeptFilterBytesMax = 512;
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 constexpr absl::Duration kSweepInterval = absl::Milliseconds(500);
 constexpr uint32_t kAnswerBytesMax = 1 << 20;
@@ -79,19 +81,27 @@ void ReadService::Continue(Reading reading, const std::vector<raft::Entry>& entr
 void ReadService::Wait(const Asker& asker, ReadCall call) {
   const base::MonotonicTime now = clock_.Now();
   SweepWaiting(now);
-  size_t bytes = sizeof(Waiting);
-  for (const std::string& value : call.filter_values) bytes += sizeof(std::string) + value.size();
+  size_t filter_bytes = 0;
+  for (const std::string& value : call.filter_values)
+    filter_bytes += sizeof(std::string) + value.size();
+  const bool lacks_filter = filter_bytes > kKeptFilterBytesMax;
+  if (lacks_filter) call.filter_values = std::vector<std::string>();
+  const size_t bytes = sizeof(Waiting) + (lacks_filter ? 0 : filter_bytes);
   Waiting& waiting = waiting_[asker];
   waiting_bytes_ += bytes - waiting.bytes;
-  waiting = {.call = std::move(call), .since = now, .bytes = bytes};
+  waiting = {.call = std::move(call), .since = now, .bytes = bytes, .lacks_filter = lacks_filter};
 }
 
 void ReadService::SweepWaiting(base::MonotonicTime now) {
   const bool is_full = waiting_bytes_ > kWaitingBytesMax;
   if (now - swept_at_ < (is_full ? kSweepInterval : kWaitMax)) return;
   swept_at_ = now;
+  RefuseWaitingSince(is_full ? now : now - kWaitMax);
+}
+
+void ReadService::RefuseWaitingSince(base::MonotonicTime latest) {
   std::erase_if(waiting_, [&](const auto& each) {
-    if (!is_full && now - each.second.since <= kWaitMax) return false;
+    if (each.second.since > latest) return false;
     each.first.Refuse(group_, absl::StatusCode::kResourceExhausted, "the call must be repeated");
     waiting_bytes_ -= each.second.bytes;
     return true;
@@ -103,7 +113,7 @@ void ReadService::OnApplied(const raft::Entry& entry) {
 }
 
 // A call waits only if there was no chunk for it, so all its chunks are fresh.
-void ReadService::Flush() {
+void ReadService::Flush(uint64_t consumers) {
   const bool has_all = std::exchange(has_all_fresh_, true);
   if (fresh_.empty() && has_all) return;
   const std::vector<raft::Entry> fresh = std::exchange(fresh_, {});
@@ -113,8 +123,13 @@ void ReadService::Flush() {
       continue;
     }
     Reading reading = {.asker = at->first, .call = std::move(at->second.call)};
+    const bool lacks_filter = at->second.lacks_filter;
     waiting_bytes_ -= at->second.bytes;
     at = waiting_.erase(at);
+    if (lacks_filter) {
+      Answer(reading, {});
+      continue;
+    }
     auto first = std::ranges::partition_point(
         fresh, [&](const raft::Entry& entry) { return entry.id.index < reading.call.from; });
     if (base::IsPlanted<PlantedBug::kStreamChunkSkipped>(bug_) && fresh.end() - first > 1) ++first;
@@ -124,6 +139,9 @@ void ReadService::Flush() {
       Read(reading.asker, std::move(reading.call));
     }
   }
+  // The end of a consumer is an entry, so this also frees the calls of an idle stream.
+  constexpr size_t kSpareCalls = 16;
+  if (waiting_.size() > 2 * consumers + kSpareCalls) RefuseWaitingSince(clock_.Now());
 }
 
 void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> entries) {

@@ -41,7 +41,7 @@ class ReadService {
   void OnApplied(const raft::Entry& entry);
   void OnRestored() { has_all_fresh_ = false; }
   void OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries);
-  void Flush();
+  void Flush(uint64_t consumers);  // Of the stream, on all nodes.
 
   size_t waiting_bytes() const { return waiting_bytes_; }  // Approximate.
 
@@ -65,6 +65,7 @@ class ReadService {
     ReadCall call;
     base::MonotonicTime since;
     size_t bytes = 0;
+    bool lacks_filter = false;  // It was too large to keep. The consumer must ask again.
   };
 
   bool HasChunksFrom(raft::Index index) const {
@@ -72,6 +73,7 @@ class ReadService {
   }
   void Wait(const Asker& asker, ReadCall call);
   void SweepWaiting(base::MonotonicTime now);
+  void RefuseWaitingSince(base::MonotonicTime latest);
   void ReadFrom(raft::Index index, Reading reading);
   void Continue(Reading reading, const std::vector<raft::Entry>& entries);
   void Answer(const Reading& reading, std::span<const raft::Entry> entries);

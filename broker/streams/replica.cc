@@ -119,7 +119,7 @@ void Replica::OnRead(uint64_t tag, absl::StatusOr<std::vector<raft::Entry>> entr
 
 void Replica::Flush() {
   if (!queries_.empty()) AnswerQueries();
-  reads_.Flush();
+  reads_.Flush(machine_.groups().CountConsumers());
   if (!leader_ || (losses_ == nullptr && group_->lost().empty() && machine_.lost().empty())) return;
   if (!losses_) losses_ = std::make_unique<LossRecorder>(group_, &machine_, leader_.get());
   losses_->Poll();

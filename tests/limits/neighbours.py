@@ -219,6 +219,22 @@ class NeighboursTest(unittest.TestCase):
         await_that(have_all_arrived, "each consumer has its message")
         self.assertLess(longest, (self.cpu_ticks() - before) / 4)
 
+    def test_ended_consumers_leave_no_filters_behind(self):
+        client = self.node.client()
+        self.declare_streams(client, 10)
+        client.ask("basic.qos", {"prefetch-count": 1})
+        arguments = {"x-stream-filter": Value("A", [Value("S", "%0250d" % number) for number in range(450)])}
+        before = self.peak_bytes()
+        for number in range(500):
+            client.ask("basic.consume", {"queue": f"s{number % 10}", "consumer-tag": "c", "arguments": arguments})
+            client.ask("basic.cancel", {"consumer-tag": "c"})
+        self.assertLess(self.peak_bytes() - before, 30_000_000)  # The filters have 65 MB.
+
+        client.ask("basic.consume", {"queue": "s0", "arguments": arguments})
+        for value in ("other", "%0250d" % 7):
+            self.node.client().publish_confirmed("s0", [value.encode()], headers={"x-stream-filter-value": Value("S", value)})
+        self.assertEqual(client.next(TIMEOUT).body, b"%0250d" % 7)
+
     def test_a_message_counts_as_memory_until_all_of_it_is_written(self):
         client = self.node.client()
         self.declare_streams(client, 1)
