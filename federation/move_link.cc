@@ -125,8 +125,8 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   const bool is_version_3 = version != nullptr && version->AsString() != nullptr &&
                             version->AsString()->starts_with("3.");
   options.may_hide_consumers = is_version_3;
+  // The next run of a quorum queue then gets no message before this one has returned its own.
   options.source.must_not_cancel = is_version_3 && queue.config.single_active_consumer &&
-                                   !options.source.is_quorum_queue &&
                                    !run_->Supports(links::End::kSource, broker::kLinksCapability);
   options.source.prefetch = upstream().prefetch;
   if (options.source.is_quorum_queue) options.source.delivery_limit = upstream().delivery_limit;

@@ -127,14 +127,16 @@ void SourceConsumer::Update(Demand demand) {
 
 bool SourceConsumer::MustEnd(Demand demand) const {
   if (demand == Demand::kNone || Polls()) return true;
-  return demand != Demand::kStay && (is_outdated_ || is_stuck_ || taken_ == options_.messages_max);
+  // Otherwise one isolated message would hold back all acknowledgements.
+  const bool is_outdated = is_outdated_ && (!options_.must_not_cancel || IsIdle());
+  return demand != Demand::kStay && (is_outdated || is_stuck_ || taken_ == options_.messages_max);
 }
 
 // Each message that arrives after the look returns once, which counts for its delivery limit.
 void SourceConsumer::EndConsumer() {
   const bool gets_no_more = taken_ >= granted_ || (is_overtaken_ && !IsIdle());
-  if (!EndsQuietly() || (gets_no_more && !options_.must_not_cancel))
-    return Cancel(std::exchange(tag_, ""));
+  const bool may_cancel = !options_.must_not_cancel || (options_.is_quorum_queue && IsIdle());
+  if (!EndsQuietly() || (gets_no_more && may_cancel)) return Cancel(std::exchange(tag_, ""));
   if (!IsIdle() || is_looking_) return;
   if (is_quiet_) {
     tag_.clear();

@@ -43,6 +43,7 @@ class SourceConsumer {
     bool is_quorum_queue = false;  // The source queue is known to be one.
     // If the single active consumer of a classic queue is cancelled, RabbitMQ 3 gives the backlog
     // to no other consumer, and the next message crashes the queue. Ending the channel is safe.
+    // A quorum queue would give newer messages to the next run, so it is cancelled only when idle.
     bool must_not_cancel = false;
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};

@@ -69,6 +69,26 @@ class HandoverTest(MoveTest):
         self.publish(after)
         time.sleep(LONGER_THAN_A_STALL)
 
+    def block_a_cluster(self, kind, **arguments):
+        """Returns the nodes, and that of the link. The link holds messages that it cannot move."""
+        nodes = self.enterContext(Cluster("abc"))
+        self.new = nodes["a"]
+        self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
+        self.start(kind, **arguments)
+        await_that(lambda: len(self.new.rows("list_queues", "members")[0]["members"]) == 3, "mirrors")
+        nodes.await_votes()
+        home = nodes[self.new.rows("federation_status", "node")[0]["node"].removeprefix("warren@")]
+        self.new = next(node for node in nodes.values() if node is not home)
+        self.consumer.close()
+        self.consumer = self.consume(self.new, "q", prefetch=1)
+        self.publish(1)
+        self.take_all()
+        for node in nodes.values():
+            node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+            node.await_log("alarm.on")
+        self.publish(300)
+        return nodes, home
+
     def check_alarm(self):
         self.new.ctl("set_vm_memory_high_watermark", "absolute", "1")
         self.new.await_log("alarm.on")
@@ -86,6 +106,19 @@ class Version3RabbitMqTest(HandoverTest):
         self.publish(1)
         self.take_all()
         self.assertNotIn("badmatch", self.old.log())
+
+    def test_a_quorum_queue_with_a_single_active_consumer_keeps_its_order_when_the_node_stops(self):
+        nodes, home = self.block_a_cluster("quorum", single_active_consumer=True)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(home.attempt, "drain")
+            time.sleep(5)  # The next link subscribes.
+            self.publish(2100)
+            group, home.group = home.group, None
+            self.assertTrue(group.stop(60))
+        for node in nodes.values():
+            if node is not home:
+                node.ctl("set_vm_memory_high_watermark", "0.6")
+        self.take_all()
 
 
 class RabbitMqTest(HandoverTest):
@@ -123,26 +156,6 @@ class RabbitMqTest(HandoverTest):
 
     def test_the_link_of_a_quorum_queue_returns_too(self):
         self.check_return("quorum")
-
-    def block_a_cluster(self, kind, **arguments):
-        """Returns the nodes, and that of the link. The link holds messages that it cannot move."""
-        nodes = self.enterContext(Cluster("abc"))
-        self.new = nodes["a"]
-        self.new.ctl("set_policy", "mirrors", ".", '{"ha-mode": "all"}')
-        self.start(kind, **arguments)
-        await_that(lambda: len(self.new.rows("list_queues", "members")[0]["members"]) == 3, "mirrors")
-        nodes.await_votes()
-        home = nodes[self.new.rows("federation_status", "node")[0]["node"].removeprefix("warren@")]
-        self.new = next(node for node in nodes.values() if node is not home)
-        self.consumer.close()
-        self.consumer = self.consume(self.new, "q", prefetch=1)
-        self.publish(1)
-        self.take_all()
-        for node in nodes.values():
-            node.ctl("set_vm_memory_high_watermark", "absolute", "1")
-            node.await_log("alarm.on")
-        self.publish(300)
-        return nodes, home
 
     def check_return(self, kind):
         nodes, home = self.block_a_cluster(kind)
