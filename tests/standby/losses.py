@@ -423,7 +423,9 @@ class RejoinTest(PairTest):
         saved = site.node.folder / "saved"
         await_that(lambda: site.node.attempt("standby", "rejoin", saved, "--dry-run").returncode == 0,
                    "the sites have compared their queues")
-        site.node.ctl("standby", "rejoin", saved)
+        result = site.node.attempt("standby", "rejoin", saved)
+        self.rejoin_report = f"{result.stdout}{result.stderr}\n{site.node.log()}"
+        self.assertEqual(result.returncode, 0, self.rejoin_report)
         return saved
 
     def test_a_site_that_has_gone_backwards_saves_what_it_has_confirmed_since(self):
@@ -456,7 +458,7 @@ class RejoinTest(PairTest):
         saved = self.rejoin(west)
         refused = east.node.attempt("restore", saved)
         east.node.ctl("restore", saved, "--append")
-        self.assertEqual(bodies_of(take(east, "q")), [*numbers(10), b"west"])
+        self.assertEqual(bodies_of(take(east, "q")), [*numbers(10), b"west"], self.rejoin_report)
         self.assertEqual(read_stream(east, "stream"), [*numbers(10), b"west"])
         self.assertIn("exists; use --as for another name, or --append", refused.stderr)
 
