@@ -293,6 +293,8 @@ void SocketConnection::Attend() {
   conversation_->Flush();
   const bool may_have_more = !waits_for_writing_ && Write() >= kWriteBytesMax;
   if (stage_ != Stage::kConversation) return;
+  // Its output must be free before the other connections of this turn get theirs.
+  if (conversation_->IsAborted()) return Break("closed by the server");
   if (ticket_.is_held() && conversation_->IsOpen()) ticket_.Return();
   if (conversation_->IsOver() && !std::exchange(is_over_, true)) {
     deadline_ = shard_->loop_->Now() + kEndTimeout;
@@ -358,6 +360,7 @@ void SocketConnection::Break(const std::string& reason) {
   timer_.Cancel();
   if (conversation_ != nullptr) conversation_->OnClosed(reason);
   conversation_.reset();
+  out_.Clear();
   ticket_.Return();
   if (slot_ != kNoSlot) shard_->loop_->Remove(std::exchange(slot_, kNoSlot));
   const SocketSettings& settings = service_.plan->settings;
