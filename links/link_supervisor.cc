@@ -136,10 +136,12 @@ class LinkSupervisorImpl final : public LinkSupervisor {
       base::NameThisThread("links watcher");
       const base::Signal::Subscription subscription =
           platform_.broker->core().publisher().published().Subscribe([this] { WakeWatcher(); });
+      base::MonotonicTime began;
       do {
         HandleFinished();
+        began = platform_.clock->Now();
         ReadDefinitions();
-      } while (AwaitNextUpdate());
+      } while (AwaitNextUpdate(platform_.clock->Now() - began));
     });
   }
 
@@ -258,12 +260,14 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   // ---- The watcher's thread
 
   // Returns false if the supervisor stops.
-  bool AwaitNextUpdate() {
+  bool AwaitNextUpdate(absl::Duration last_update) {
     std::unique_lock lock(watch_mutex_);
     requests_done_ = requests_taken_;
     watch_changed_.notify_all();
     const auto is_urgent = [this] { return stops_ || requests_ > requests_taken_; };
-    base::WaitFor(watch_changed_, lock, kWatchInterval, is_urgent);
+    // One vhost's patterns and changes could otherwise keep a core busy.
+    const absl::Duration pause = std::clamp(4 * last_update, kWatchInterval, absl::Seconds(2));
+    base::WaitFor(watch_changed_, lock, pause, is_urgent);
     watch_changed_.wait(lock, [&] { return has_news_ || is_urgent(); });
     has_news_ = false;
     requests_taken_ = requests_;
