@@ -68,7 +68,8 @@ std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::
                                          disk_room);
   }
   if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
-  return std::make_unique<streams::Replica>(group, shared_.clock, config_.planted_bug);
+  const auto find_share = [this, id = group->group()] { return HomeOf(id).ReadShareOf(id); };
+  return std::make_unique<streams::Replica>(group, shared_.clock, find_share, config_.planted_bug);
 }
 
 // ---- The start ----------------------------------------------------------------------------------

@@ -55,6 +55,10 @@
 
 namespace warren::broker {
 
+namespace streams {
+class ReadShare;
+}  // namespace streams
+
 class FlowSource;
 class ShardBroker;
 class SiteHost;
@@ -180,6 +184,7 @@ class ShardBroker {
   bool PostponesTicks(replication::GroupId group) const;
   void OnExpired(replication::GroupId group);
   replication::FailoverRules FailoverRulesOf(replication::GroupId group) const;
+  std::shared_ptr<streams::ReadShare> ReadShareOf(replication::GroupId stream);
 
  private:
   class Replies;
@@ -227,6 +232,7 @@ class ShardBroker {
   std::unique_ptr<ReplicaReconciler> replica_reconciler_;
   std::unique_ptr<FlowSource> flow_source_;
   std::unique_ptr<QuotaMeter> quota_meter_;
+  std::map<std::string, std::weak_ptr<streams::ReadShare>> read_shares_;  // By vhost.
   VhostPublishers dead_letters_;
   bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "broker/shard_broker.h"
+#include "broker/streams/read_share.h"
 
 namespace warren::broker {
 void ShardBroker::BeginQuotas() {
@@ -40,6 +41,18 @@ void ShardBroker::BeginQuotas() {
   context.report_soon = [this](const std::string& vhost) {
     Defer([this, vhost] { quota_meter_->Report(vhost); });
   };
+}
+
+std::shared_ptr<streams::ReadShare> ShardBroker::ReadShareOf(replication::GroupId stream) {
+  const std::shared_ptr<const cluster::Queue> queue = FindQueue(stream);
+  const std::string vhost = queue == nullptr ? "" : queue->vhost;
+  if (auto share = read_shares_[vhost].lock()) return share;
+  auto share = std::make_shared<streams::ReadShare>(shared_->clock, [this](auto peer) {
+    return shard_ == nullptr ? 0 : shared_->node->QueuedBytesFor(peer);
+  });
+  read_shares_[vhost] = share;
+  std::erase_if(read_shares_, [](const auto& each) { return each.second.expired(); });
+  return share;
 }
 
 // Half of the memory at which the alarm starts. Operators lower that limit to block publishers, and

@@ -313,6 +313,11 @@ uint32_t Node::ProtocolOf(NodeId peer) const {
   return 0;
 }
 
+size_t Node::QueuedBytesFor(NodeId peer) const {
+  const Transport* const transport = open_transport_.load(std::memory_order_acquire);
+  return transport == nullptr ? 0 : transport->QueuedBytes(peer, StreamClass::kData);
+}
+
 void Node::Post(ShardNo shard, ShardTask task) { shards_[shard]->Post(std::move(task)); }
 
 void Node::Do(ShardNo shard, absl::AnyInvocable<void(Shard&)> task) {

@@ -122,6 +122,7 @@ class Node final : public ShardedNode {
   void SetPeers(std::vector<PeerAddress> peers) { SetPeers(std::move(peers), {}); }
   Matrix Reachability() const override { return watch_->view(); }
   uint32_t ProtocolOf(NodeId peer) const override;
+  size_t QueuedBytesFor(NodeId peer) const override;
   log::DiskSpace GetDiskSpace() const override { return split_log_->GetDiskSpace(); }
   void WantDiskSpace(bool wanted) override { split_log_->WantDiskSpace(wanted); }
 

@@ -37,6 +37,8 @@ class ShardedNode {
   virtual Matrix Reachability() const = 0;
   // Returns the latest protocol version that the peer supports, or 0 if it is not connected.
   virtual uint32_t ProtocolOf(NodeId peer) const = 0;
+  // Returns the bytes of entries and answers that wait to be sent to the peer.
+  virtual size_t QueuedBytesFor(NodeId peer) const = 0;
 
   virtual log::DiskSpace GetDiskSpace() const = 0;
   virtual void WantDiskSpace(bool wanted) = 0;

@@ -11,8 +11,8 @@ warren_library(
 warren_library(
   NAME broker_streams
   SOURCES
-    caller.cc handle.cc leader.cc loss_recorder.cc message_consumer.cc read_service.cc replica.cc subscriptions.cc
-    writer.cc
+    caller.cc handle.cc leader.cc loss_recorder.cc message_consumer.cc read_service.cc read_share.cc replica.cc
+    subscriptions.cc writer.cc
   DEPS
     warren::broker_stream_machine
     warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::publishing
@@ -20,5 +20,5 @@ warren_library(
 
 warren_test(
   NAME broker_streams_tests
-  SOURCES copied_stream_test.cc link_positions_test.cc machine_test.cc
+  SOURCES copied_stream_test.cc link_positions_test.cc machine_test.cc read_share_test.cc
   DEPS warren::broker_streams warren::test_support)

@@ -26,6 +26,12 @@ size_t EntriesMax(const ReadCall& call) {
   return std::max<size_t>(kFilterStepsMax / call.filter_values.size(), 1);
 }
 
+size_t FilterBytes(const ReadCall& call) {
+  size_t bytes = 0;
+  for (const std::string& value : call.filter_values) bytes += sizeof(std::string) + value.size();
+  return bytes;
+}
+
 StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTimes& clock) {
   return {.header = {.entries = record.content.entries,
                      .records = record.content.records,
@@ -37,6 +43,35 @@ StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTime
 }
 
 }  // namespace
+
+ReadService::~ReadService() {
+  if (!readings_.empty() || !searches_.empty()) share_->Forget(this);
+}
+
+// ---- The share of the vhost ---------------------------------------------------------------------
+
+// Just after a start, the shard does not know the vhost yet.
+ReadShare& ReadService::share() {
+  if (readings_.empty() && searches_.empty()) share_ = find_share_();
+  return *share_;
+}
+
+uint64_t ReadService::ReadLog(raft::Index first, raft::Index last, size_t bytes_max,
+                              size_t kept_bytes) {
+  const auto start = [this, first, last, bytes_max](uint64_t tag) {
+    group_->ReadRange(tag, first, last, bytes_max);
+  };
+  constexpr size_t kBlockBytes = 4 << 10;  // Each entry may have its own in the write-ahead log.
+  const size_t log_bytes = std::max(largest_entry_, kBlockBytes * (last - first + 1));
+  return share().Add({this, log_bytes, kept_bytes, start});
+}
+
+// The sender then asks the next replica, which may be on its own node.
+bool ReadService::MaySend(const Asker& asker, size_t bytes) {
+  if (asker.node == group_->self() || share().MaySend(asker.node, bytes)) return true;
+  asker.Refuse(group_, absl::StatusCode::kResourceExhausted, "the connection is congested");
+  return false;
+}
 
 // ---- Reading ------------------------------------------------------------------------------------
 
@@ -52,15 +87,19 @@ void ReadService::Read(const Asker& asker, ReadCall call) {
   call.bytes_max = static_cast<uint32_t>(std::min<size_t>(
       {call.bytes_max, kAnswerBytesMax, EntriesMax(call) * kBytesPerComparedEntry}));
   if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
+  if (!share().has_room_for_reads())
+    return asker.Refuse(group_, absl::StatusCode::kResourceExhausted, "too many reads wait");
+  if (!MaySend(asker, 0)) return;
   call.from = segments_.FirstKeptFrom(call.from);
   const raft::Index from = call.from;
   ReadFrom(from, {asker, std::move(call)});
 }
 
 void ReadService::ReadFrom(raft::Index index, Reading reading) {
-  group_->ReadRange(++last_tag_, index, segments_.LastKeptFrom(index),
-                    reading.call.bytes_max - reading.bytes);
-  readings_.emplace(last_tag_, std::move(reading));
+  const uint64_t tag =
+      ReadLog(index, segments_.LastKeptFrom(index), reading.call.bytes_max - reading.bytes,
+              FilterBytes(reading.call) + reading.bytes);
+  readings_.emplace(tag, std::move(reading));
 }
 
 // A read of the log ends at a hole. A stream with many holes must not cost a round trip for each.
@@ -81,9 +120,7 @@ void ReadService::Continue(Reading reading, const std::vector<raft::Entry>& entr
 void ReadService::Wait(const Asker& asker, ReadCall call) {
   const base::MonotonicTime now = clock_.Now();
   SweepWaiting(now);
-  size_t filter_bytes = 0;
-  for (const std::string& value : call.filter_values)
-    filter_bytes += sizeof(std::string) + value.size();
+  const size_t filter_bytes = FilterBytes(call);
   const bool lacks_filter = filter_bytes > kKeptFilterBytesMax;
   if (lacks_filter) call.filter_values = std::vector<std::string>();
   const size_t bytes = sizeof(Waiting) + (lacks_filter ? 0 : filter_bytes);
@@ -109,6 +146,7 @@ void ReadService::RefuseWaitingSince(base::MonotonicTime latest) {
 }
 
 void ReadService::OnApplied(const raft::Entry& entry) {
+  largest_entry_ = std::max(largest_entry_, entry.payload.size());
   if (!waiting_.empty()) fresh_.push_back(entry);
 }
 
@@ -153,6 +191,7 @@ void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> en
   entries = entries.first(std::min(entries.size(), EntriesMax(call)));
   result.chunks.reserve(entries.size());
   size_t bytes = 0;
+  size_t sent_bytes = 0;
   for (const raft::Entry& entry : entries) {
     bytes += entry.payload.size();
     if (bytes > call.bytes_max && &entry != entries.data()) break;
@@ -161,14 +200,18 @@ void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> en
     if (!record || record->content.records == 0) continue;
     if (!call.filter_values.empty() && !matcher.MayMatch(record->content.filter.view())) continue;
     result.chunks.push_back(ChunkOf(entry, *std::move(record), chunk_times_));
+    sent_bytes += entry.payload.size();
   }
+  if (!MaySend(reading.asker, sent_bytes)) return;
   reading.asker.Answer(group_, EncodeChunks(std::move(result)), group_->leader());
 }
 
 void ReadService::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries) {
+  if (!readings_.contains(tag) && !searches_.contains(tag)) return;
+  if (entries.ok()) largest_entry_ = std::max(largest_entry_, entries->back().payload.size());
+  share_->OnDone(tag);
   if (auto search = searches_.extract(tag)) return OnProbed(search.mapped(), entries);
   auto reading = readings_.extract(tag);
-  if (reading.empty()) return;
   if (entries.ok()) return Continue(std::move(reading.mapped()), *entries);
   OnUnreadable(std::move(reading.mapped()), entries.status());
 }
@@ -183,6 +226,9 @@ void ReadService::OnUnreadable(Reading reading, const absl::Status& why) {
 // ---- Searching ----------------------------------------------------------------------------------
 
 void ReadService::Locate(const Asker& asker, const stream::OffsetSpec& start) {
+  // The sender would repeat other refusals, although its client may have gone.
+  if (!share().has_room_for_searches())
+    return asker.Refuse(group_, absl::StatusCode::kFailedPrecondition, "too many reads wait");
   const auto* const offset = std::get_if<stream::Offset>(&start);
   Bisect(
       {.asker = asker,
@@ -207,8 +253,8 @@ void ReadService::Probe(Search search) {
     search.range.to.index = search.middle;
     return Bisect(search);
   }
-  group_->ReadRange(++last_tag_, search.probe, search.probe, /*bytes_max=*/1);
-  searches_.emplace(last_tag_, search);
+  const uint64_t tag = ReadLog(search.probe, search.probe, /*bytes_max=*/1, /*kept_bytes=*/0);
+  searches_.emplace(tag, search);
 }
 
 void ReadService::OnProbed(Search search, const absl::StatusOr<std::vector<raft::Entry>>& entries) {

@@ -2,13 +2,16 @@
 
 #pragma once
 
+#include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
 #include "broker/streams/asker.h"
+#include "broker/streams/read_share.h"
 #include "broker/streams/segments.h"
 #include "replication/host/group.h"
 
@@ -24,14 +27,20 @@ inline constexpr size_t kFilterStepsMax = 4096;
 // Thread safety: owned by the group's shard.
 class ReadService {
  public:
+  using FindShareFn = std::function<std::shared_ptr<ReadShare>()>;  // That of the stream's vhost.
+
   // All pointers must outlive it.
   ReadService(replication::Group* group, const Segments* segments, const ChunkTimes* chunk_times,
-              const base::Clock* clock, PlantedBug bug)
+              const base::Clock* clock, FindShareFn find_share, PlantedBug bug)
       : group_(group),
         segments_(*segments),
         chunk_times_(*chunk_times),
         clock_(*clock),
+        find_share_(std::move(find_share)),
         bug_(bug) {}
+  ~ReadService();
+  ReadService(const ReadService&) = delete;
+  ReadService& operator=(const ReadService&) = delete;
 
   void Read(const Asker& asker, ReadCall call);
   // Searches by bisection, which takes one read for each bit of the number of entries in a segment.
@@ -71,6 +80,9 @@ class ReadService {
   bool HasChunksFrom(raft::Index index) const {
     return segments_.has_chunks() && index <= segments_.last_chunk().index;
   }
+  ReadShare& share();
+  uint64_t ReadLog(raft::Index first, raft::Index last, size_t bytes_max, size_t kept_bytes);
+  bool MaySend(const Asker& asker, size_t bytes);  // Refuses the call if not.
   void Wait(const Asker& asker, ReadCall call);
   void SweepWaiting(base::MonotonicTime now);
   void RefuseWaitingSince(base::MonotonicTime latest);
@@ -86,8 +98,10 @@ class ReadService {
   const Segments& segments_;
   const ChunkTimes& chunk_times_;
   const base::Clock& clock_;
+  const FindShareFn find_share_;
   const PlantedBug bug_;
-  uint64_t last_tag_ = 0;
+  std::shared_ptr<ReadShare> share_;
+  size_t largest_entry_ = 0;  // As far as it has seen them.
   std::map<uint64_t, Reading> readings_;
   std::map<uint64_t, Search> searches_;
   std::map<Asker, Waiting> waiting_;

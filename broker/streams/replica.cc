@@ -6,11 +6,13 @@
 
 namespace warren::broker::streams {
 
-Replica::Replica(replication::Group* group, const base::Clock* clock, PlantedBug bug)
+Replica::Replica(replication::Group* group, const base::Clock* clock,
+                 ReadService::FindShareFn find_share, PlantedBug bug)
     : group_(group),
       bug_(bug),
       machine_(queue::QueueConfig()),
-      reads_(group, &machine_.segments(), &machine_.chunk_times(), clock, bug) {}
+      reads_(group, &machine_.segments(), &machine_.chunk_times(), clock, std::move(find_share),
+             bug) {}
 
 std::string Replica::InitialState(const queue::QueueConfig& config) {
   return std::string(Machine(config).TakeSnapshot().view());

@@ -20,7 +20,8 @@ namespace warren::broker::streams {
 class Replica final : public replication::StateMachine {
  public:
   // Both pointers must outlive it. The group calls Restore() first.
-  Replica(replication::Group* group, const base::Clock* clock, PlantedBug bug);
+  Replica(replication::Group* group, const base::Clock* clock, ReadService::FindShareFn find_share,
+          PlantedBug bug);
 
   // For GroupSpec::state. Requires: config.Validate().ok(), and config.stream is set.
   static std::string InitialState(const queue::QueueConfig& config);

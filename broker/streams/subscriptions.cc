@@ -71,21 +71,23 @@ Subscription::~Subscription() {
 void Subscription::Start(const StreamSelection& selection) {
   StopReading();
   if (is_ended_) return;
-  ReadCall read = {.from = {},
-                   .bytes_max = kReadBytesMin,
-                   .filter_values = selection.filter_values,
-                   .matches_unfiltered = selection.matches_unfiltered};
-  auto on_found = [this,
-                   read = std::move(read)](const absl::StatusOr<LocateResult>& found) mutable {
-    if (!found.ok()) {
-      return EndWith(absl::IsNotFound(found.status()) ? End::kDeleted : End::kUnavailable);
-    }
-    read.from = found->chunk.index;
-    next_read_ = std::move(read);
-    listener_->OnStarted(found->message);
-  };
-  owner_.writer_.AskInOrder<LocateResult>(LocateCall{selection.start},
-                                          start_.Guard(std::move(on_found)));
+  first_read_ = {.from = {},
+                 .bytes_max = kReadBytesMin,
+                 .filter_values = selection.filter_values,
+                 .matches_unfiltered = selection.matches_unfiltered};
+  owner_.writer_.CatchUp(start_.Guard([this, start = selection.start](CaughtUp) {
+    locating_ = owner_.writer_.AskNow<LocateResult>(
+        LocateCall{start},
+        start_.Guard([this](const absl::StatusOr<LocateResult>& found) { OnLocated(found); }));
+  }));
+}
+
+void Subscription::OnLocated(const absl::StatusOr<LocateResult>& found) {
+  if (!found.ok())
+    return EndWith(absl::IsNotFound(found.status()) ? End::kDeleted : End::kUnavailable);
+  next_read_ = std::exchange(first_read_, {});
+  next_read_->from = found->chunk.index;
+  listener_->OnStarted(found->message);
 }
 
 void Subscription::Stop() {
@@ -98,6 +100,7 @@ void Subscription::Stop() {
 void Subscription::StopReading() {
   start_.End();
   KeepOnly(0);
+  owner_.caller_.GiveUp(std::exchange(locating_, {}));
   owner_.caller_.GiveUp(std::exchange(reading_, {}));
   next_read_.reset();
   awaits_turn_ = false;

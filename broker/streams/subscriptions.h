@@ -45,6 +45,7 @@ class Subscription final : public StreamSubscription {
     size_t Cost() const;  // This subscription's part of the memory.
   };
 
+  void OnLocated(const absl::StatusOr<LocateResult>& found);
   void StopReading();
   void Hold(std::vector<StreamChunk> chunks);
   void MakeRoom();
@@ -64,6 +65,8 @@ class Subscription final : public StreamSubscription {
   const std::optional<ConsumerGroupName> group_;
   bool is_ended_ = false;
 
+  ReadCall first_read_;  // While it asks where to start.
+  replication::RequestId locating_;
   std::optional<ReadCall> next_read_;  // Set while it has started.
   replication::RequestId reading_;
   bool awaits_turn_ = false;

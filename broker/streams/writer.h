@@ -58,12 +58,15 @@ class Writer {
   template <typename Result>
   void AskInOrder(Call call, StreamHandle::AnswerFn<Result> done) {
     CatchUp([this, call = std::move(call), done = std::move(done)](CaughtUp) mutable {
-      if (state_ == State::kWorking) {
-        caller_.Ask<Result>(call, caller_.patience(), std::move(done));
-      } else {
-        caller_.Defer([why = WhyNot(), done = std::move(done)]() mutable { done(why); });
-      }
+      AskNow<Result>(call, std::move(done));
     });
+  }
+  template <typename Result>
+  replication::RequestId AskNow(const Call& call, StreamHandle::AnswerFn<Result> done) {
+    if (state_ == State::kWorking)
+      return caller_.Ask<Result>(call, caller_.patience(), std::move(done));
+    caller_.Defer([why = WhyNot(), done = std::move(done)]() mutable { done(why); });
+    return {};
   }
 
   void End();  // The stream was deleted, or the handle is closed.

@@ -76,6 +76,7 @@ class BrokerProcess final : public replication::ShardedNode {
   void SetPeers(std::vector<replication::PeerAddress> peers, std::vector<NodeId> voters) override;
   replication::Matrix Reachability() const override { return node_->liveness().view(); }
   uint32_t ProtocolOf(NodeId) const override { return replication::kProtocolMax; }
+  size_t QueuedBytesFor(NodeId) const override { return 0; }  // The simulated network has no queue.
   log::DiskSpace GetDiskSpace() const override { return node_->log().GetDiskSpace(); }
   void WantDiskSpace(bool wanted) override { node_->log().WantDiskSpace(wanted); }
 
