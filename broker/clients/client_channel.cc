@@ -94,6 +94,11 @@ void ClientChannel::Consume(std::string queue, Consumer::Options options, Result
                 wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size()));
         if (Refusal refusal = client_.AdmitMemory(bytes, ReplyCode::kPreconditionFailed))
           return done(*std::move(refusal));
+        const VhostQuota* const quota = client_.quota().get();
+        if (wanted->link && wanted->selection && quota && !quota->HasRoomForStreamName()) {
+          return done(
+              amqp::Refuse(ReplyCode::kPreconditionFailed, quota->WhyStopped(Quota::kMemoryBytes)));
+        }
         wanted->memory = std::make_shared<QuotaCharge>(ChargeMemory(client_.quota(), bytes));
         if (wanted->exchange && !std::exchange(watches_exchanges_, true)) {
           platform_.exchange_watchers->Add(this);

@@ -156,6 +156,20 @@ class SuperStreamChange : public std::enable_shared_from_this<SuperStreamChange>
   DirectoryResult<Changed> result_ = Changed();
 };
 
+// Decodes no large value, which could not be a number.
+int64_t OrderOf(const cluster::Binding& binding) {
+  constexpr size_t kNumberBytesMax = 64;
+  bool is_short = false;
+  binding.arguments.view().ForEach([&](std::string_view name, char, std::string_view value) {
+    is_short = name == kPartitionOrderArgument && value.size() <= kNumberBytesMax;
+    return name != kPartitionOrderArgument;
+  });
+  const auto value = is_short ? binding.arguments.Find(kPartitionOrderArgument) : std::nullopt;
+  int64_t order = value ? value->AsInteger().value_or(INT64_MAX) : INT64_MAX;
+  const std::string* const text = value ? value->AsString() : nullptr;
+  return text == nullptr || absl::SimpleAtoi(*text, &order) ? order : INT64_MAX;
+}
+
 }  // namespace
 
 SuperStream SuperStreamWithKeys(const std::string& name, std::vector<std::string> binding_keys) {
@@ -169,11 +183,7 @@ SuperStream SuperStreamWithKeys(const std::string& name, std::vector<std::string
 std::vector<const cluster::Binding*> PartitionsOf(const ExchangeView& exchange) {
   std::vector<std::pair<int64_t, const cluster::Binding*>> ordered;
   exchange.ForEachBindingToStream([&ordered](const cluster::Binding& binding) {
-    const std::optional<amqp::Value> value = binding.arguments.Find(kPartitionOrderArgument);
-    int64_t order = value ? value->AsInteger().value_or(INT64_MAX) : INT64_MAX;
-    const std::string* const text = value ? value->AsString() : nullptr;
-    if (text != nullptr && !absl::SimpleAtoi(*text, &order)) order = INT64_MAX;
-    ordered.emplace_back(order, &binding);
+    ordered.emplace_back(OrderOf(binding), &binding);
   });
   std::ranges::sort(ordered, {}, [](const auto& each) {
     return std::tie(each.first, each.second->destination, each.second->key);

@@ -89,6 +89,10 @@ class VhostQuota : public std::enable_shared_from_this<VhostQuota> {
   std::optional<Quota> FindFull(StoreDemand demand, Overdraft overdraft) const;
   // If the result is false, the bytes may be stored. Keep `reserved` until they are measured.
   QuotaWait Reserve(StoreDemand demand, Overdraft overdraft, QuotaCharge* reserved);
+  // For a stored offset or the position of a link. Consumers need these, so they get their reserve.
+  bool HasRoomForStreamName() const {
+    return !limits_publishers() || HasRoomFor({.bytes = 0, .in_memory = 1}, Overdraft::kConsumer);
+  }
   // Returns whether even a dead letter that only moves must not grow by `growth`.
   bool IsFarBeyondRoom(StoreDemand growth) const;
 

@@ -4,10 +4,16 @@
 #include <optional>
 #include <utility>
 
+#include "broker/clients/room_for_lists.h"
 #include "protocols/stream/session.h"
 #include "protocols/stream/user_id_check.h"
 
 namespace warren::broker::stream_protocol {
+namespace {
+
+constexpr uint64_t kPublisherBytes = 512;  // Here, and for its name in a stream.
+
+}  // namespace
 
 class Publishers::Publisher final : public QueuePublisher {
  public:
@@ -45,6 +51,7 @@ class Publishers::Publisher final : public QueuePublisher {
   uint64_t published = 0;
   uint64_t confirmed = 0;
   uint64_t errored = 0;
+  QuotaCharge memory;
 
  private:
   Publishers& owner_;
@@ -66,8 +73,14 @@ Code Publishers::Declare(const DeclarePublisher& request, std::shared_ptr<QueueH
     if (conflicts && !other.deletion) return Code::kPreconditionFailed;
     at = conflicts ? Remove(at) : std::next(at);
   }
-  publishers_.emplace(request.publisher_id,
-                      std::make_unique<Publisher>(this, std::move(handle), request.reference));
+  const uint64_t bytes = WithRoomForLists(connection_, kPublisherBytes);
+  if (const Refusal why = connection_.AdmitMemory(bytes, amqp::ReplyCode::kPreconditionFailed)) {
+    connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
+    return Code::kPreconditionFailed;
+  }
+  auto added = std::make_unique<Publisher>(this, std::move(handle), request.reference);
+  added->memory = ChargeMemory(connection_.quota(), bytes);
+  publishers_.emplace(request.publisher_id, std::move(added));
   ++counters_.publishers_begun;
   return Code::kOk;
 }
@@ -162,6 +175,10 @@ Execution Publishers::AppendWithinQuota(const Frame& frame, Publisher& publisher
   const uint64_t bytes = frame.fields.size();
   QuotaCharge reserved;
   QuotaWait wait = quota.Await(MessageDemand(messages, bytes), &turn_);
+  if (!wait && publisher.published == 0 && !publisher.reference.empty()) {
+    QuotaCharge name;  // The stream's memory is measured soon.
+    wait = quota.Reserve({.in_memory = kPublisherBytes}, Overdraft::kConsumer, &name);
+  }
   if (!wait) wait = quota.Reserve({.bytes = bytes}, Overdraft::kNone, &reserved);
   const cluster::Queue& stream = *publisher.handle->queue();
   if (!wait) {

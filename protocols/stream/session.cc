@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
 namespace warren::broker::stream_protocol {
 namespace {
 
@@ -120,6 +122,7 @@ bool Session::On(const DeletePublisher& request) {
 }
 
 bool Session::On(const Subscribe& request) {
+  if (!HasTurnToRoute()) return false;  // It may look for its partition.
   std::optional<Found> found = OpenStream(request.stream, Right::kRead);
   if (!found) return false;
   if (found->code == Code::kOk) {
@@ -147,8 +150,31 @@ bool Session::On(const StoreOffset& request) {
     awaited_room_ = found->handle;
     return false;
   }
-  stream.StoreOffset(request.reference, request.offset);
+  const VhostQuota* const quota = connection_.quota().get();
+  if (quota == nullptr || quota->HasRoomForStreamName()) {
+    stream.StoreOffset(request.reference, request.offset);
+  } else {
+    StoreKnownOffset(request, found->handle);
+  }
   return true;
+}
+
+// Only a new name needs memory. The request has no response, so a refusal ends the connection.
+void Session::StoreKnownOffset(const StoreOffset& request, std::shared_ptr<QueueHandle> handle) {
+  is_busy_ = true;
+  StreamHandle& stream = *handle->AsStream();
+  const auto asked = asked_.insert(asked_.end(), std::move(handle));
+  auto on_found = [this, asked, reference = std::string(request.reference),
+                   offset = request.offset](const absl::StatusOr<FoundValue>& stored) {
+    if (stored.ok() && *stored) (*asked)->AsStream()->StoreOffset(reference, offset);
+    asked_.erase(asked);
+    is_busy_ = false;
+    if (!stored.ok() || *stored) return connection_.RetryLater();
+    connection_.Disconnect(absl::StrCat("cannot store the new offset '", reference, "': ",
+                                        connection_.quota()->WhyStopped(Quota::kMemoryBytes)));
+  };
+  stream.FindTracked(StreamHandle::Tracked::kOffset, request.reference,
+                     lifetime_.Guard(std::move(on_found)));
 }
 
 // ---- Questions to a stream ----------------------------------------------------------------------

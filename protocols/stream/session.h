@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/access/access_cache.h"
 #include "broker/clients/declarer.h"
@@ -43,6 +44,7 @@ class Session final : private QueuePublisher {
   void EndStreamLater(const std::string& stream);
   void CheckStreamsLater();  // Ends the streams that were deleted.
   void CheckPermissions();
+  std::vector<const cluster::Binding*> FindPartitions(const ExchangeView& super_stream);
   void AddTo(ConnectionRow* row) const;
 
  private:
@@ -78,6 +80,7 @@ class Session final : private QueuePublisher {
   template <typename Response, typename Result>
   ResultFn<Result> AnswerChange(CorrelationId id);
   void AnswerMetadata(const MetadataAnswers& answers);
+  void StoreKnownOffset(const StoreOffset& request, std::shared_ptr<QueueHandle> handle);
   bool MayUse(const Topology& topology, Kind kind, std::string_view name);
 
   bool IsDecided();       // If a permission is pending, the request is retried when it is known.
@@ -106,7 +109,7 @@ class Session final : private QueuePublisher {
   std::set<std::string> ended_streams_;
   bool checks_streams_ = false;
   bool checks_permissions_later_ = false;
-  bool is_busy_ = false;  // A request of topology_requests.cc has not been answered.
+  bool is_busy_ = false;  // Later requests must wait for the end of this one.
   Lifetime lifetime_;
 };
 

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/clients/room_for_lists.h"
-#include "broker/clients/super_streams.h"
 #include "protocols/stream/session.h"
 
 namespace warren::broker::stream_protocol {
@@ -57,14 +56,15 @@ StreamSelection SelectionOf(const Subscribe& request) {
   return selection;
 }
 
-std::optional<ConsumerGroupName> GroupOf(const Subscribe& request, const VhostView& vhost) {
+std::optional<ConsumerGroupName> GroupOf(const Subscribe& request, const VhostView& vhost,
+                                         Session* session) {
   const StringMap& properties = request.properties.entries;
   if (!IsSingleActive(properties)) return std::nullopt;
   ConsumerGroupName group{.name = std::string(*FindProperty(properties, "name")), .partition = {}};
   const auto super_stream = FindProperty(properties, "super-stream");
   const ExchangeView* const exchange = super_stream ? vhost.FindExchange(*super_stream) : nullptr;
   if (exchange == nullptr) return group;
-  const std::vector<const cluster::Binding*> partitions = PartitionsOf(*exchange);
+  const std::vector<const cluster::Binding*> partitions = session->FindPartitions(*exchange);
   const auto found = std::ranges::find(partitions, request.stream, &cluster::Binding::destination);
   if (found != partitions.end())
     group.partition = static_cast<uint32_t>(found - partitions.begin());
@@ -253,9 +253,9 @@ void Subscriptions::Add(const Subscribe& request, std::shared_ptr<QueueHandle> h
     connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }
-  subscriptions_.emplace(
-      request.subscription_id,
-      std::make_unique<Subscription>(this, request, std::move(handle), GroupOf(request, *vhost)));
+  subscriptions_.emplace(request.subscription_id,
+                         std::make_unique<Subscription>(this, request, std::move(handle),
+                                                        GroupOf(request, *vhost, &session_)));
 }
 
 void Subscriptions::On(const Unsubscribe& request) {

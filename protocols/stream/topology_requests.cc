@@ -258,6 +258,15 @@ void Session::CountRouteSteps(uint64_t steps) {
   platform_.router->turns().routing.Count(connection_.vhost(), steps);
 }
 
+std::vector<const cluster::Binding*> Session::FindPartitions(const ExchangeView& super_stream) {
+  std::vector<const cluster::Binding*> partitions = PartitionsOf(super_stream);
+  uint64_t steps = 0;  // A binding takes about a microsecond, and its arguments are searched.
+  for (const cluster::Binding* const each : partitions)
+    steps += 100 + each->arguments.bytes().size();
+  CountRouteSteps(steps);
+  return partitions;
+}
+
 bool Session::On(const Route& request) {
   if (!HasTurnToRoute()) return false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
@@ -296,11 +305,10 @@ bool Session::On(const Partitions& request) {
   if (exchange == nullptr) {
     response.code = Code::kStreamDoesNotExist;
   } else if (is_allowed) {
-    for (const cluster::Binding* const binding : PartitionsOf(*exchange)) {
+    for (const cluster::Binding* const binding : FindPartitions(*exchange)) {
       response.streams.emplace_back(binding->destination);
       is_allowed = is_allowed && MayUse(*topology, Kind::kQueue, binding->destination);
     }
-    CountRouteSteps(100 * response.streams.size());  // Each takes about a microsecond.
   }
   if (!IsDecided()) return false;
   connection_.Send(is_allowed ? response

@@ -13,7 +13,7 @@ import unittest
 from tests.harness import runner
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
-from tests.limits import disks, listeners, neighbours, quota_reports, quotas, shares, waiting_letters
+from tests.limits import disks, listeners, neighbours, quota_reports, quotas, shares, streams, waiting_letters
 
 BODY = b"x" * 100_000
 # Small segments, so that the log often starts a new one.
@@ -144,4 +144,5 @@ if __name__ == "__main__":
         apart = ["unshare", "--mount", "--map-root-user"]
         if subprocess.run([*apart, "true"], capture_output=True, check=False).returncode == 0:
             os.execvp(apart[0], [*apart, sys.executable, *sys.orig_argv[1:]])
-    runner.main(disks, listeners, neighbours, quota_reports, quotas, shares, waiting_letters, sys.modules[__name__])
+    runner.main(disks, listeners, neighbours, quota_reports, quotas, shares, streams, waiting_letters,
+                sys.modules[__name__])
