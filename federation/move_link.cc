@@ -118,16 +118,10 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
     // RabbitMQ 4 then passes the active place on in order. After a cancel, a quorum queue would
     // deliver the messages that were on their way behind newer ones.
     options.source.sharing_priority = priority - int64_t{INT32_MIN};
+    options.source.must_not_cancel = true;
   }
   options.source.uses_get = queue.auto_delete;
   options.source.is_quorum_queue = queue.type == cluster::QueueType::kQuorum;
-  const amqp::Value* const version = run_->ServerProperties(links::End::kSource).Find("version");
-  const bool is_version_3 = version != nullptr && version->AsString() != nullptr &&
-                            version->AsString()->starts_with("3.");
-  options.may_hide_consumers = is_version_3;
-  // The next run of a quorum queue then gets no message before this one has returned its own.
-  options.source.must_not_cancel = is_version_3 && queue.config.single_active_consumer &&
-                                   !run_->Supports(links::End::kSource, broker::kLinksCapability);
   options.source.prefetch = upstream().prefetch;
   if (options.source.is_quorum_queue) options.source.delivery_limit = upstream().delivery_limit;
   options.rate_limit = upstream().rate_limit;

@@ -17,6 +17,7 @@ namespace {
 namespace client = amqp::client;
 
 constexpr absl::Duration kGetInterval = absl::Milliseconds(100);  // While the queue is empty.
+constexpr absl::Duration kAcknowledgementDelayMax = absl::Minutes(5);
 constexpr size_t kRemovedBindingsMax = 4096;  // The periodic repetition restores further ones.
 constexpr char kStreamOffset[] = "x-stream-offset";
 
@@ -163,7 +164,9 @@ void SourceConsumer::SetPrefetch(uint16_t prefetch) {
 
 void SourceConsumer::Tick() {
   // A slow destination can delay the end of the consumer for longer than the source's timeout.
-  if (EndsQuietly() && !options_.must_not_cancel && !is_changing_) Acknowledge();
+  const bool may_wait =
+      options_.must_not_cancel && run_->Now() - acknowledged_at_ < kAcknowledgementDelayMax;
+  if (EndsQuietly() && !may_wait && !is_changing_) Acknowledge();
   const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
   is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty() &&
               !options_.must_not_cancel;
@@ -189,11 +192,10 @@ void SourceConsumer::Consume() {
   }
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
-  const bool renews = std::exchange(must_renew_, false);
-  if (renews && !consumer.consumer_tag.empty())
+  if (std::exchange(must_renew_, false) && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-more";
   began_sharing_ = shares_ && is_warren_;
-  if ((shares_ || renews) && options_.sharing_priority)
+  if (shares_ && options_.sharing_priority)
     consumer.arguments.Set("x-priority", *options_.sharing_priority);
   if (began_sharing_) {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";
@@ -301,6 +303,7 @@ void SourceConsumer::Reject(amqp::DeliveryTag tag) {
 
 // Acknowledges the oldest messages with one frame, and the others one by one.
 void SourceConsumer::Acknowledge() {
+  if (options_.must_not_cancel) acknowledged_at_ = run_->Now();
   uint64_t oldest_up_to = 0;
   while (const std::optional<uint64_t> tag = settled_tags_.First()) {
     if (*tag > last_tag_before_ && is_consuming()) {

@@ -41,9 +41,9 @@ class SourceConsumer {
     // Uses basic.get, because a broker deletes an auto-delete queue when its consumer ends.
     bool uses_get = false;
     bool is_quorum_queue = false;  // The source queue is known to be one.
-    // If the single active consumer of a classic queue is cancelled, RabbitMQ 3 gives the backlog
-    // to no other consumer, and the next message crashes the queue. Ending the channel is safe.
-    // A quorum queue would give newer messages to the next run, so it is cancelled only when idle.
+    // For a single active consumer at RabbitMQ. After a cancel, the next consumer would get newer
+    // messages before this one has moved its own, and a classic queue of RabbitMQ 3 would crash.
+    // So its channel is replaced. At a quorum queue it may also be cancelled when it is idle.
     bool must_not_cancel = false;
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
@@ -165,6 +165,7 @@ class SourceConsumer {
   uint64_t taken_ = 0;
   uint64_t taken_at_tick_ = 0;
   uint64_t settled_ = 0;
+  base::MonotonicTime acknowledged_at_;
 
   uint64_t gets_ = 0;   // Without an answer.
   uint64_t ready_ = 0;  // In the queue, according to the latest answer.

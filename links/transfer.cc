@@ -207,13 +207,12 @@ Demand Transfer::DemandOnSource() const {
   return is_open_ && !has_copy_ && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
-// At a Warren source, the end of the sharing has renewed the consumer already. A new single active
-// consumer could come behind that of an application.
+// At a Warren source, the end of the sharing has renewed the consumer already. A single active
+// consumer gets the returned messages first.
 bool Transfer::AwaitsEarlierRun() {
   if (!returns_.is_collecting()) return shares_;
-  const bool would_lose_place =
-      options_.source.sharing_priority && (other_consumers_ > 0 || options_.may_hide_consumers);
-  const bool needs_credit = source_.IsFull() && !source_.is_warren() && !would_lose_place;
+  const bool needs_credit =
+      source_.IsFull() && !source_.is_warren() && !options_.source.must_not_cancel;
   if (returns_.Look(run_->Now(), {held_bytes_, source_.is_changing(), needs_credit}))
     source_.Renew();
   if (!returns_.is_collecting()) return false;

@@ -44,8 +44,6 @@ class Transfer {
     uint32_t rate_limit = 0;       // In messages per second; 0: none.
     std::string refused_queue{};   // See IsolatedMessages.
     bool rejects_refused = false;  // Without that queue: reject them instead of holding them.
-    // The source neither counts the consumers that wait to become active, nor has priorities.
-    bool may_hide_consumers = false;
     WhenEmpty when_empty = WhenEmpty::kContinue;
     bool is_wanted = true;                // See SetWanted().
     std::function<void()> on_accepted{};  // The destination has a further message. May be null.

@@ -180,18 +180,24 @@ class RabbitMqTest(HandoverTest):
     def test_they_go_first_with_a_single_active_consumer(self):
         self.check_abandoned("classic", newer=1100, single_active_consumer=True)
 
+    def test_they_go_first_while_an_application_waits_to_become_active(self):
+        self.check_abandoned("classic", newer=1100, with_application=True, single_active_consumer=True)
+
     def test_they_go_first_although_newer_ones_exceed_the_memory_of_a_link(self):
         self.check_abandoned("classic", newer=1100, size=25_000)
 
     def test_they_go_first_after_the_timeout_of_rabbitmq_for_sending(self):
         self.check_abandoned("quorum", newer=1000, size=60_000, seconds=25)
 
-    def check_abandoned(self, kind, newer, size=0, seconds=0, **arguments):
+    def check_abandoned(self, kind, newer, size=0, seconds=0, with_application=False, **arguments):
         nodes, home = self.block_a_cluster(kind, **arguments)
         self.size = size
         with concurrent.futures.ThreadPoolExecutor() as pool:
             drain = pool.submit(home.attempt, "drain")
             await_that(lambda: "must precede" in self.errors(), lambda: f"the next link has subscribed: {self.errors()}", 20)
+            if with_application:
+                self.consume(self.old, "q", prefetch=1)
+                time.sleep(6)  # The link counts the consumers.
             self.publish(newer)
             time.sleep(seconds)
             group, home.group = home.group, None
