@@ -123,7 +123,8 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   options.source.uses_get = queue.auto_delete;
   options.source.is_quorum_queue = queue.type == cluster::QueueType::kQuorum;
   options.source.prefetch = upstream().prefetch;
-  if (options.source.is_quorum_queue) options.source.delivery_limit = upstream().delivery_limit;
+  if (options.source.is_quorum_queue)
+    options.source.delivery_limit = queue.config.delivery_limit.value_or(upstream().delivery_limit);
   options.rate_limit = upstream().rate_limit;
   options.is_wanted = false;
   options.on_accepted = [this] {

@@ -38,7 +38,8 @@ struct LinkCounters {
 
 // What an attempt to run a link leaves to the next one on this node.
 struct LinkMemory {
-  bool has_failed = false;  // And the destination has accepted no message since.
+  bool has_failed = false;   // And the destination has accepted no message since.
+  int64_t most_returns = 0;  // Of a message in the latest attempt that has taken one.
   // Copies of the unsettled messages that the source may drop after two more returns.
   std::map<amqp::DeliveryTag, KeptMessage> near_limit;
   std::string last_gap;  // Describes the latest messages that a source stream has skipped.

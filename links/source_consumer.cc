@@ -10,6 +10,7 @@
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
 #include "broker/ports/link_extensions.h"
+#include "cluster/parameters/link_control.h"
 
 namespace warren::links {
 namespace {
@@ -35,12 +36,20 @@ int64_t ReturnsOf(const client::DeliveryView& message) {
 
 }  // namespace
 
+bool IsSourceRabbitMq3(const LinkRun& run) {
+  const amqp::Value* const version = run.ServerProperties(End::kSource).Find("version");
+  return version != nullptr && version->AsString() != nullptr &&
+         version->AsString()->starts_with("3.") &&
+         !run.Supports(End::kSource, broker::kLinksCapability);
+}
+
 SourceConsumer::SourceConsumer(LinkRun* run, Options options,
                                std::shared_ptr<client::Channel> channel, Events events)
     : run_(run),
       options_(std::move(options)),
       events_(std::move(events)),
-      is_warren_(run->Supports(End::kSource, broker::kLinksCapability)) {
+      is_warren_(run->Supports(End::kSource, broker::kLinksCapability)),
+      is_version_3_(IsSourceRabbitMq3(*run)) {
   if (is_warren_ && !base::IsPlanted<LinkBug::kReturnsAreCounted>(run->planted_bug())) {
     options_.uses_get = false;
     amqp::Table& arguments = options_.consumer.arguments;
@@ -94,12 +103,16 @@ bool SourceConsumer::IsNearLimit(const client::DeliveryView& message) const {
   return CountsReturns() && ReturnsOf(message) >= int64_t{options_.delivery_limit} - 2;
 }
 
-// The link's own queue has no limit. One message at a time would let a full queue at the
-// destination stop the messages of other queues.
-uint16_t SourceConsumer::WantedPrefetch() const {
-  const bool is_cautious =
-      CountsReturns() && run_->memory().has_failed && options_.exchange.empty();
-  return is_cautious ? 1 : options_.prefetch;
+bool SourceConsumer::MustProbe() const {
+  // The link's own queue has no limit. One message at a time would let a full queue at the
+  // destination stop the messages of other queues.
+  if (!CountsReturns() || !run_->memory().has_failed || !options_.exchange.empty()) return false;
+  const int64_t returns = run_->memory().most_returns;
+  // A single message would return behind the others. If the limit is known, that can be put off.
+  if (options_.is_quorum_queue) return returns + 1 >= (options_.delivery_limit + 1) / 2;
+  // The end of the probe is a cancel; see Options::must_not_cancel. Only quorum queues have counts.
+  const bool has_counts = returns > 0 || options_.delivery_limit != cluster::kAssumedDeliveryLimit;
+  return !options_.must_not_cancel && (!is_version_3_ || has_counts);
 }
 
 // Returns how many more deliveries the source may be allowed.
@@ -256,7 +269,10 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (Acknowledges()) unacknowledged_.Insert(last_tag_);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   ++taken_;
-  sees_many_returns_ = CountsReturns() && ReturnsOf(message) >= (options_.delivery_limit + 1) / 2;
+  const int64_t returns = CountsReturns() ? std::min<int64_t>(ReturnsOf(message), INT32_MAX) : 0;
+  int64_t& most_returns = run_->memory().most_returns;
+  most_returns = taken_ == 1 ? returns : std::max(most_returns, returns);
+  sees_many_returns_ = CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
   if (is_probing_) {  // In a stream, the next consumer must continue after this message.
     const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
     if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);

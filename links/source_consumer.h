@@ -14,6 +14,8 @@
 
 namespace warren::links {
 
+bool IsSourceRabbitMq3(const LinkRun& run);
+
 // Takes messages from the source queue of a link, and acknowledges them.
 //
 // A quorum queue drops a message that was returned too often, so the consumer avoids returns:
@@ -115,7 +117,8 @@ class SourceConsumer {
  private:
   bool Acknowledges() const { return options_.consumer.ack == amqp::client::AckMode::kManual; }
   bool CountsReturns() const;
-  uint16_t WantedPrefetch() const;
+  bool MustProbe() const;
+  uint16_t WantedPrefetch() const { return MustProbe() ? 1 : options_.prefetch; }
   uint64_t Ungranted() const;
   void Attach(std::shared_ptr<amqp::client::Channel> channel);
   void OnClosed(const absl::Status& why);
@@ -138,6 +141,7 @@ class SourceConsumer {
   std::shared_ptr<amqp::client::Channel> channel_;
   Events events_;
   const bool is_warren_;
+  const bool is_version_3_;
 
   std::string tag_;          // Of the consumer. Empty if there is none.
   bool is_probing_ = false;  // The consumer takes one message at a time.

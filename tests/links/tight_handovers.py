@@ -151,6 +151,15 @@ class RabbitMqTest(HandoverTest):
             self.new.ctl("clear_policy", "short")
             self.take_all()
 
+    def test_repeated_failures_of_the_connection_keep_the_order_of_a_quorum_queue(self):
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 60, "overflow": "reject-publish"}')
+        self.start("quorum", single_active_consumer=True)
+        self.publish(200)
+        for _ in range(2):
+            await_that(lambda: "refuses" in self.errors(), lambda: f"a message is refused: {self.errors()}", 30)
+            self.old.ctl("close_all_connections", "test")
+        self.take_all()
+
     def test_a_link_that_returns_to_its_node_during_an_alarm(self):
         self.check_return("classic")
 
