@@ -50,6 +50,9 @@ void QueueLink::SetUp() {
   options.source.consumer.consumer_tag = upstream().consumer_tag;
   options.source.consumer.arguments = {{"x-priority", kPriority}};
   options.source.uses_get = data_->queue->auto_delete;
+  options.source.must_not_cancel = data_->queue->config.single_active_consumer &&
+                                   data_->queue->type != cluster::QueueType::kQuorum &&
+                                   links::IsSourceRabbitMq3(*run_);
   options.is_wanted = false;
   transfer_ = channels_->MakeTransfer(
       std::move(options),
