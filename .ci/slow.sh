@@ -128,7 +128,7 @@ same_hashes() {
 links_with_rabbitmq() {
   local suite
   for suite in federation shovels migration moves moved_consumers held_queues handovers tight_handovers \
-    quorum_order migration_guide; do
+    quorum_order single_active migration_guide; do
     python3 -m "tests.links.$suite" RabbitMqTest || return 1
   done
   python3 -m tests.links.held_queues ConsumerTimeoutTest || return 1
