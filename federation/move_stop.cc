@@ -33,10 +33,18 @@ MoveStop::MoveStop(Link link, base::Callback<void()> done)
       done_(std::move(done)),
       look_pause_(kLookPauseMin) {}
 
+// Two returns are left for failures.
+bool MoveStop::IsNearDeliveryLimit(links::LinkRun& run, const links::SourceConsumer& source) {
+  const int64_t limit = source.is_warren() ? 0 : source.options().delivery_limit;
+  return limit > 0 && run.memory().most_returns >= limit - 2;
+}
+
 void MoveStop::Begin(bool could_drop) {
   const bool is_last = MustTakeRest() && link_.hold->is_last();
   keeps_taking_ = could_drop && is_last && !source().Polls();
   awaits_successor_ = MustTakeRest() ? !is_last || keeps_taking_ : could_drop;
+  if (!awaits_successor_ && !MustTakeRest()) awaits_successor_ = has_cancelled_ = true;
+  moved_at_ = begun_at_;
   link_.transfer->OnHandover();
   link_.handover->Lock();
   link_.handover->Tick();
@@ -71,6 +79,12 @@ bool MoveStop::OnSuccessor(links::Successor successor) {
 
 std::string MoveStop::WhyLingering() const {
   if (done_ == nullptr) return "";
+  if (awaits_successor_ && has_cancelled_ && MustNotReturn()) {
+    return absl::StrCat(
+        "has not stopped yet, because its last messages are near their delivery limit in "
+        "RabbitMQ. If they do not move, make room in the queue '",
+        data().object, "'");
+  }
   if (awaits_successor_ && has_cancelled_ && WaitsForRoomBeforeSuccessor()) {
     return absl::StrCat(
         "has not stopped yet, because its last messages must precede those of the "
@@ -102,6 +116,16 @@ bool MoveStop::HasMovedAllTaken() const {
   return !source().is_consuming() && !source().is_changing() && source().IsIdle();
 }
 
+// Room does not help if the destination is gone, or refuses the messages for their content.
+bool MoveStop::MustNotReturn() const {
+  if (!is_near_limit_ || HasMovedAllTaken()) return false;
+  links::LinkStatus status;
+  link_.transfer->Describe(&status);
+  const bool can_move =
+      !link_.has_lost_destination() && status.held_messages > status.isolated_messages;
+  return can_move || run_->Now() < moved_at_ + kStallMax;
+}
+
 // The source would return the messages of this run behind those that the successor has.
 void MoveStop::AwaitSuccessor() {
   const base::MonotonicTime now = run_->Now();
@@ -120,9 +144,11 @@ void MoveStop::AwaitSuccessor() {
   if (must_cancel && !std::exchange(has_cancelled_, true)) look_pause_ = kLookPauseMin;
   if (is_overtaken_) link_.transfer->OnOvertaken();
   link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
-  const bool is_done =
-      has_cancelled_ && (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
-                         link_.has_lost_destination() || now > moved_at_ + kStallMax);
+  is_near_limit_ = is_near_limit_ || IsNearDeliveryLimit(*run_, source());
+  if (MustNotReturn() && handover.FollowsOldRun()) handover.Announce();  // It needs its turn.
+  const bool is_done = has_cancelled_ && !MustNotReturn() &&
+                       (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
+                        link_.has_lost_destination() || now > moved_at_ + kStallMax);
   if (is_done || (link_.hold != nullptr && link_.hold->is_last() && !keeps_taking_))
     return EndWaitForSuccessor();
   run_->WakeAt(now + look_pause_);

@@ -20,6 +20,7 @@ namespace warren::federation {
 // A link that is paused, reversed, deleted or handed to another node goes through up to two phases:
 //
 //   AwaitSuccessor   It goes on until the next run is ready, and forwards all that it has taken.
+//                    If only a delivery limit is near, it does the latter at once.
 //   TakeRest         RabbitMQ deletes an auto-delete queue with a hold that is its last consumer.
 //                    So the link goes on until the queue is empty, or has another consumer. It
 //                    gives up only if the queue here has ended, which would have ended the
@@ -43,6 +44,9 @@ class MoveStop {
   };
   MoveStop(Link link, base::Callback<void()> done);
 
+  // Returns whether the source would soon drop the messages of the run if it returned them.
+  static bool IsNearDeliveryLimit(links::LinkRun& run, const links::SourceConsumer& source);
+
   // `could_drop`: the source could drop messages while no node runs the link.
   void Begin(bool could_drop);
   void OnWake();
@@ -56,6 +60,7 @@ class MoveStop {
   bool MustTakeRest() const { return link_.hold != nullptr && link_.hold->can_delete(); }
   bool ExpectsSuccessor() const;
   bool HasMovedAllTaken() const;
+  bool MustNotReturn() const;
   void AwaitSuccessor();
   bool WaitsForRoomBeforeSuccessor() const;
   void LookForSuccessor();
@@ -75,6 +80,7 @@ class MoveStop {
   bool awaits_successor_ = false;
   bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
   bool has_cancelled_ = false;
+  bool is_near_limit_ = false;
   bool is_overtaken_ = false;     // A successor has subscribed, even if it has ended since.
   base::MonotonicTime moved_at_;  // Or when the link last had a good reason not to move.
   absl::Duration look_pause_;     // It grows while no message moves.

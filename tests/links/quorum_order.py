@@ -69,6 +69,24 @@ class RabbitMqTest(MoveTest):
             time.sleep(0.01)  # So the queue here is never empty.
         await_that(lambda: self.api("GET", "queues/%2F/q").get("messages") in range(500, 601), "RabbitMQ has only the rest")
 
+    def test_pauses_do_not_use_up_the_delivery_limit(self):
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=3, single_active_consumer=True)]})
+        self.fill(self.old, "q", [b"%d" % number for number in range(200)])
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 50, "overflow": "reject-publish"}')
+        self.migrate("start", "--accept-differences")
+        client = self.consume(self.new, "q", prefetch=1)
+        for _ in range(4):
+            time.sleep(3)  # The link takes the messages.
+            self.new.ctl("pause_upstream", "warren-migration")
+            time.sleep(2)
+            errors = str(self.new.rows("federation_status", "error"))
+            self.new.ctl("resume_upstream", "warren-migration")
+        for number in range(200):
+            frame = self.receive(client)
+            client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+            self.assertEqual(int(frame.body), number)
+        self.assertIn("near their delivery limit", errors)
+
 
 class Version3RabbitMqTest(RabbitMqTest):
     is_version_3 = True
