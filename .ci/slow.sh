@@ -131,7 +131,7 @@ links_with_rabbitmq() {
     quorum_order single_active migration_guide; do
     python3 -m "tests.links.$suite" RabbitMqTest || return 1
   done
-  python3 -m tests.links.held_queues ConsumerTimeoutTest || return 1
+  for suite in held_queues quorum_order; do python3 -m "tests.links.$suite" ConsumerTimeoutTest || return 1; done
   python3 -m tests.links.same_application MirroredSourceTest RabbitMqTest
 }
 

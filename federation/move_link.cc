@@ -163,6 +163,10 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
     if (!is_inbound()) handover_->OnConnectionLost();
     !is_inbound() && absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
   };
+  events.opened = [this, opened = std::move(events.opened)]() mutable {
+    is_destination_lost_ = false;
+    opened();
+  };
   options.on_nacked = [this] {
     if (!is_inbound()) room_.OnRefused(destination_config_, run_->Now());
   };

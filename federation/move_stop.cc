@@ -82,8 +82,9 @@ std::string MoveStop::WhyLingering() const {
   if (awaits_successor_ && has_cancelled_ && MustNotReturn()) {
     return absl::StrCat(
         "has not stopped yet, because its last messages are near their delivery limit in "
-        "RabbitMQ. If they do not move, make room in the queue '",
-        data().object, "'");
+        "RabbitMQ. If they do not move, ",
+        HoldsOnlyRefused() ? "remove the reason for their refusal by" : "make room in",
+        " the queue '", data().object, "'");
   }
   if (awaits_successor_ && has_cancelled_ && WaitsForRoomBeforeSuccessor()) {
     return absl::StrCat(
@@ -116,14 +117,21 @@ bool MoveStop::HasMovedAllTaken() const {
   return !source().is_consuming() && !source().is_changing() && source().IsIdle();
 }
 
-// Room does not help if the destination is gone, or refuses the messages for their content.
-bool MoveStop::MustNotReturn() const {
-  if (!is_near_limit_ || HasMovedAllTaken()) return false;
+bool MoveStop::HoldsOnlyRefused() const {
   links::LinkStatus status;
   link_.transfer->Describe(&status);
-  const bool can_move =
-      !link_.has_lost_destination() && status.held_messages > status.isolated_messages;
-  return can_move || run_->Now() < moved_at_ + kStallMax;
+  return status.isolated_messages > 0 && status.held_messages == status.isolated_messages;
+}
+
+// While returns are left, the link waits only for room that is likely to come. After `abort`, only
+// the next link would make room.
+bool MoveStop::MustNotReturn() const {
+  // This includes the copy of a message that an earlier attempt has lost.
+  const bool holds_any = !run_->memory().near_limit.empty();
+  if (!returns_left_ || (!holds_any && HasMovedAllTaken())) return false;
+  if (run_->Now() < begun_at_ + kStallMax) return true;
+  if (link_.has_lost_destination() || !holds_any) return false;
+  return *returns_left_ <= 0 || (may_have_publishers_ && !HoldsOnlyRefused());
 }
 
 // The source would return the messages of this run behind those that the successor has.
@@ -142,13 +150,20 @@ void MoveStop::AwaitSuccessor() {
   is_overtaken_ = is_overtaken_ || handover.HasSubscribedSuccessor();
   if (!has_cancelled_ || WaitsForRoomBeforeSuccessor()) moved_at_ = now;
   if (must_cancel && !std::exchange(has_cancelled_, true)) look_pause_ = kLookPauseMin;
-  if (is_overtaken_) link_.transfer->OnOvertaken();
+  const bool is_stuck = now > begun_at_ + kStallMax && HoldsOnlyRefused();
+  // Otherwise a consumer that is never idle would go on taking messages.
+  if (is_overtaken_ || (has_cancelled_ && is_stuck && MustNotReturn()))
+    link_.transfer->OnOvertaken();
   link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
-  is_near_limit_ = is_near_limit_ || IsNearDeliveryLimit(*run_, source());
+  if (IsNearDeliveryLimit(*run_, source())) {
+    const int64_t left = source().options().delivery_limit - run_->memory().most_returns;
+    returns_left_ = std::min(left, returns_left_.value_or(left));
+  }
   if (MustNotReturn() && handover.FollowsOldRun()) handover.Announce();  // It needs its turn.
+  const bool is_stalled = now > moved_at_ + kStallMax || is_stuck;
   const bool is_done = has_cancelled_ && !MustNotReturn() &&
                        (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
-                        link_.has_lost_destination() || now > moved_at_ + kStallMax);
+                        link_.has_lost_destination() || is_stalled);
   if (is_done || (link_.hold != nullptr && link_.hold->is_last() && !keeps_taking_))
     return EndWaitForSuccessor();
   run_->WakeAt(now + look_pause_);

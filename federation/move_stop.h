@@ -60,6 +60,7 @@ class MoveStop {
   bool MustTakeRest() const { return link_.hold != nullptr && link_.hold->can_delete(); }
   bool ExpectsSuccessor() const;
   bool HasMovedAllTaken() const;
+  bool HoldsOnlyRefused() const;
   bool MustNotReturn() const;
   void AwaitSuccessor();
   bool WaitsForRoomBeforeSuccessor() const;
@@ -80,10 +81,10 @@ class MoveStop {
   bool awaits_successor_ = false;
   bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
   bool has_cancelled_ = false;
-  bool is_near_limit_ = false;
-  bool is_overtaken_ = false;     // A successor has subscribed, even if it has ended since.
-  base::MonotonicTime moved_at_;  // Or when the link last had a good reason not to move.
-  absl::Duration look_pause_;     // It grows while no message moves.
+  std::optional<int64_t> returns_left_;  // Set if a delivery limit is near.
+  bool is_overtaken_ = false;            // A successor has subscribed, even if it has ended since.
+  base::MonotonicTime moved_at_;         // Or when the link last had a good reason not to move.
+  absl::Duration look_pause_;            // It grows while no message moves.
 
   base::MonotonicTime expected_at_;  // When ExpectsSuccessor() was last true.
   base::MonotonicTime next_local_look_;

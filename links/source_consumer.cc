@@ -74,9 +74,14 @@ void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
 
 // RabbitMQ's consumer timeout closes the channel if the destination stays full. An auto-delete
 // queue could end with the link, so the link continues on a new channel. The source has taken the
-// held messages back, so they arrive twice.
+// held messages back, so they arrive twice. At a known delivery limit it has dropped them, and the
+// link has the only copies.
 void SourceConsumer::OnClosed(const absl::Status& why) {
-  if (!options_.uses_get || !absl::IsFailedPrecondition(why) || unacknowledged_.empty())
+  const LinkMemory& memory = run_->memory();
+  const bool has_only_copies = options_.is_quorum_queue && !memory.near_limit.empty() &&
+                               memory.most_returns >= options_.delivery_limit;
+  if (!(options_.uses_get || has_only_copies) || !absl::IsFailedPrecondition(why) ||
+      unacknowledged_.empty())
     return run_->Fail(why);
   unacknowledged_ = settled_tags_ = {};
   tag_.clear();
@@ -130,6 +135,7 @@ void SourceConsumer::Update(Demand demand) {
     Acknowledge();
     if (demand != Demand::kTake) return;
     if (Polls()) return GetMore();
+    if (options_.is_quorum_queue && settled_ < last_returned_) return;  // See OnClosed().
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
   } else if (must_renew_ || (began_sharing_ && !shares_) ||
              (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0)) {

@@ -87,9 +87,51 @@ class RabbitMqTest(MoveTest):
             self.assertEqual(int(frame.body), number)
         self.assertIn("near their delivery limit", errors)
 
+    def test_pauses_do_not_drop_a_message_that_is_too_large(self):
+        self.new = one_node(self.enterContext, "small", {"max_message_size": 1000})
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=1)]})
+        self.fill(self.old, "q", [bytes(2000)])
+        self.migrate("start", "--accept-differences")
+        self.consume(self.new, "q", prefetch=1)
+        for wanted in ("paused", "remove the reason"):
+            self.new.ctl("resume_upstream", "warren-migration")
+            await_that(lambda: "refuses" in self.links(), self.links)
+            self.new.ctl("pause_upstream", "warren-migration")
+            await_that(lambda wanted=wanted: wanted in self.links(), self.links)
+        time.sleep(12)  # Longer than the link waits for other messages.
+        self.assertIn("remove the reason", self.links())
+        self.assertEqual(self.api("GET", "queues/%2F/q")["messages"], 1)
+
+    def links(self):
+        return str(self.new.rows("federation_status", "status", "error"))
+
 
 class Version3RabbitMqTest(RabbitMqTest):
     is_version_3 = True
+
+
+class ConsumerTimeoutTest(MoveTest):
+    only_if_named = WITH_RABBITMQ
+
+    def test_a_link_keeps_the_messages_that_a_timeout_drops(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True, settings={"consumer_timeout": 60_000})
+        self.await_api()
+        self.new = one_node(self.enterContext, "new")
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=1, single_active_consumer=True)]})
+        self.fill(self.old, "q", [b"%d" % number for number in range(200)])
+        with contextlib.closing(self.consume(self.old, "q", prefetch=200)) as client:  # Uses up their returns.
+            for _ in range(200):
+                self.receive(client)
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 50, "overflow": "reject-publish"}')
+        self.migrate("start", "--accept-differences")
+        client = self.consume(self.new, "q", prefetch=1)
+        await_that(lambda: any("timed out" in log.read_text() for log in self.old.folder.glob("log/*.log")),
+                   "RabbitMQ has closed the channel", seconds=240)
+        self.new.ctl("pause_upstream", "warren-migration")
+        for number in range(200):
+            frame = self.receive(client)
+            client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+            self.assertEqual(int(frame.body), number)
 
 
 if __name__ == "__main__":
