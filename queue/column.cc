@@ -36,6 +36,12 @@ void Column::Append(uint64_t value) {
   }
   Pieces& pieces = std::get<Pieces>(form_);
   const size_t before = pieces.size();
+  // Most values only lengthen the last piece, and each message has several columns.
+  const uint64_t length = before == 0 ? 0 : size_ - pieces.back().start;
+  if (length > 1 && Continues(pieces.back(), length, value)) {
+    ++size_;
+    return;
+  }
   AppendToPieces(pieces, size_, value);
   ++size_;
   // The comparison costs O(pieces), so it is not done for each new piece.
