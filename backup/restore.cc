@@ -410,6 +410,7 @@ absl::Status Restore::Declare(const cluster::Batch& definitions) {
   options_.progress("adding the definitions");
   WARREN_ASSIGN_OR_RETURN(const RestoreReply reply,
                           execute_(StepFor(definitions, RestoreStep::STAGE_DECLARE)));
+  warnings_.insert(warnings_.end(), reply.warnings().begin(), reply.warnings().end());
   for (const RestoreReply::Name& exchange : reply.names()) {
     warnings_.push_back(absl::StrCat(
         "exchange '", exchange.name(), "' in vhost '", exchange.vhost(),

@@ -154,6 +154,7 @@ class Restoring {
       WARREN_RETURN_IF_ERROR(MoveHeldMessages(&additions.steps));
     if (reply_.holders_left() > 0) return absl::OkStatus();
     for (const auto& [vhost, name] : additions.in_use) AddName(vhost, name, &reply_);
+    for (const std::string& warning : additions.warnings) reply_.add_warnings(warning);
     if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
     return Add(std::move(additions.steps));
   }

@@ -5,7 +5,11 @@
 #include <optional>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
+
+#include "base/text.h"
 #include "broker/messages/message_position.h"
+#include "cluster/catalog/limits.h"
 
 namespace warren::operations {
 namespace {
@@ -212,6 +216,37 @@ class HoldingPlanner {
   NamesInVhosts declared_;
 };
 
+// An operator may have removed the limits of an existing vhost on purpose. But a cluster that
+// replaces that of the backup begins with a vhost, whose first restore adds those that it lacks.
+// Returns false if `put` adds nothing.
+bool MergeLimits(const cluster::VhostContent& vhost, bool replaces, cluster::SetVhostLimits* put,
+                 std::vector<std::string>* warnings) {
+  const bool adds =
+      replaces && std::none_of(vhost.queues.begin(), vhost.queues.end(), [](const auto& each) {
+        return each.second->user.starts_with("restore ");
+      });
+  cluster::VhostLimits stored = vhost.vhost->limits;
+  const auto own = cluster::LimitsOf(&stored);
+  const auto wanted = cluster::LimitsOf(&put->limits);
+  std::string added, left_out;
+  for (size_t i = 0; i < own.size(); ++i) {
+    cluster::LimitValue& value = *wanted[i].value;
+    const bool is_added = adds && !*own[i].value;
+    if (value && value != *own[i].value) {
+      std::string& list = is_added ? added : left_out;
+      absl::StrAppend(&list, list.empty() ? "" : ", ", base::Text(wanted[i].name), " ", *value);
+    }
+    if (!is_added) value = *own[i].value;
+  }
+  const std::string name = "vhost '" + put->vhost + "'";
+  if (!added.empty()) warnings->push_back(name + " has got these limits of the backup: " + added);
+  if (!left_out.empty()) {
+    warnings->push_back(name + " has not got these limits of the backup: " + left_out +
+                        "; set_vhost_limits can set them");
+  }
+  return !added.empty();
+}
+
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
 // clients, all routes are incomplete.
 RestoreAdditions AnnounceRoutes(const cluster::State& state,
@@ -269,6 +304,12 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   HoldingPlanner holders(&state);
   for (cluster::Step& step : wanted) {
+    auto* const limits = std::get_if<cluster::SetVhostLimits>(&step);
+    if (const auto* const vhost = limits == nullptr ? nullptr : state.FindVhost(limits->vhost)) {
+      if (MergeLimits(*vhost, replaces, limits, &additions.warnings))
+        additions.steps.push_back(std::move(step));
+      continue;
+    }
     if (!std::visit(is_missing, step)) continue;
     holders.NoteMissing(step);
     const auto* const add = std::get_if<cluster::AddBinding>(&step);

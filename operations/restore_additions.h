@@ -20,6 +20,7 @@ struct RestoreAdditions {
   NamesInVhosts deferred{};  // The exchanges that lack bindings until STAGE_BIND.
   NamesInVhosts in_use{};    // Those, and the ones that have served queues without them until now.
   std::set<cluster::UnfinishedRestore::Route> routes{};  // That are incomplete after `steps`.
+  std::vector<std::string> warnings{};                   // Only for STAGE_DECLARE.
 };
 
 // `wanted` has each object after those to which it refers. No step changes an existing object.

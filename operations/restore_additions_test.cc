@@ -46,6 +46,24 @@ TEST_F(RestoreAdditionsTest, NewClusterGetsEverythingAtOnce) {
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).routes.empty());
 }
 
+TEST_F(RestoreAdditionsTest, FirstRestoreIntoAnotherClusterAddsMissingLimits) {
+  Do(cluster::SetVhostLimits{"/", {.max_connections = 5, .max_queues = {}}});
+  wanted_ = {cluster::SetVhostLimits{"/", {.max_connections = 1, .max_queues = 2}}};
+  const cluster::Step merged =
+      cluster::SetVhostLimits{"/", {.max_connections = 5, .max_queues = 2}};
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).steps, std::vector{merged});
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).steps.empty());
+  const std::vector<std::string> warnings = {
+      "vhost '/' has got these limits of the backup: max-queues 2",
+      "vhost '/' has not got these limits of the backup: max-connections 1; set_vhost_limits can "
+      "set them"};
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).warnings, warnings);
+  cluster::DeclareQueue restored = cluster::testing::QueueOf("restored");
+  restored.user = "restore 1";
+  Do(restored);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
+}
+
 TEST_F(RestoreAdditionsTest, ExchangesOfOtherQueuesAreBoundLast) {
   AddLiveQueue();
   EXPECT_EQ(Plan(Stages::STAGE_ANNOUNCE, false).routes,

@@ -2,13 +2,14 @@
 
 import json
 import struct
+import tempfile
 import unittest
 
 from tests.harness.amqp.wire import Value
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.stream_client import KEYS, NEXT, blob, encode, u8, u16, u64
 from tests.harness.waiting import TIMEOUT, await_that
-from tests.harness.warren import Node
+from tests.harness.warren import Cluster, Node
 
 STREAM = {"x-queue-type": Value("S", "stream")}
 ID = struct.pack(">I", 7)
@@ -100,3 +101,61 @@ class StreamNeighboursTest(unittest.TestCase):
         self.assertLess(len(app.unread), 125)
         for _ in range(249):
             app.next("resolve", is_response=True)
+
+
+class OlderProceduresTest(unittest.TestCase):
+    """A stream with 8,000 stored offsets, in a virtual host whose memory quota leaves no room for a further name."""
+
+    def fill(self, node):
+        client = node.client()
+        declare(client, "s")
+        client.publish_confirmed("s", [bytes(100_000)] * 100)
+        app = self.connect(node)
+        for number in range(8000):
+            app.send("store_offset", f"{number:0255}", "s", u64(1))
+        app.store_offset("s", "known", 1)
+        node.ctl("set_vhost_limits", '{"max-memory-bytes": 2000000}')
+
+    def connect(self, node):
+        app = StreamApp(node)
+        self.addCleanup(app.close)
+        return app
+
+    def check(self, node):
+        def used_memory():
+            return node.api("GET", "/vhost-quotas/%2F")[1][0]["quotas"]["max-memory-bytes"]["used"] or 0
+
+        await_that(lambda: used_memory() > 1_100_000, "the names are measured")
+        app = self.connect(node)
+        self.assertEqual(app.ask("query_offset", f"{7999:0255}", "s")[1].number("Q"), 1)
+        app.store_offset("s", "known", 2)
+        self.assertEqual(app.ask("query_offset", "known", "s")[1].number("Q"), 2)
+        app.send("store_offset", "new", "s", u64(1))
+        node.await_log("cannot store the new offset 'new': quota max-memory-bytes")
+        client = node.client()
+        client.ask("basic.qos", {"prefetch-count": 100})
+        client.ask("basic.consume", {"queue": "s", "arguments": {"x-stream-offset": Value("S", "first")}})
+        for _ in range(100):  # Five times the quota.
+            self.assertEqual(len(client.next(TIMEOUT).body), 100_000)
+
+    def test_quotas_hold_after_the_recovery_of_a_majority(self):
+        a, b, c = self.enterContext(Cluster(management=True, streams=True)).values()
+        self.fill(b)
+        await_that(lambda: self.connect(a).code("query_offset", "known", "s") == 1, "a knows the offsets")
+        await_that(lambda: len({row["offset"] for row in a.rows("stream_status", "s")}) == 1, "all replicas are current")
+        await_that(lambda: a.rows("list_vhost_limits"), "a knows the quota")
+        b.kill()
+        c.kill()
+        await_that(lambda: a.attempt("recover_majority", "b,c").returncode == 0, "b and c are down", every=0.2)
+        a.ctl("recover_majority", "b,c", "--for-good")
+        await_that(lambda: a.attempt("check_running").returncode == 0, "a serves clients", every=0.2)
+        self.check(a)
+
+    def test_a_restore_ignores_the_quota_which_then_holds(self):
+        old, new = (self.enterContext(Node(name, management=True, streams=True)) for name in ("old", "new"))
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.fill(old)
+        old.ctl("backup", backup)
+        new.client().ask("queue.declare", {"queue": "early", "durable": True})
+        self.assertIn("has got these limits of the backup: max-memory-bytes", new.attempt("restore", backup).stderr)
+        self.check(new)
