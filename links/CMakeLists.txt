@@ -3,7 +3,8 @@ warren_library(
   NAME links_core
   SOURCES
     assignment.cc attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
-    link_lease.cc link_run.cc link_runner.cc link_set.cc placement.cc return_watch.cc source_consumer.cc transfer.cc
+    link_lease.cc link_run.cc link_runner.cc link_set.cc near_limit.cc placement.cc return_watch.cc source_consumer.cc
+    transfer.cc
   DEPS
     warren::amqp_client warren::amqp091 warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
     absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)

@@ -4,7 +4,6 @@
 #include <boost/json/object.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,8 +18,8 @@
 #include "base/callback.h"
 #include "base/logging.h"
 #include "base/monotonic_time.h"
-#include "links/kept_message.h"
 #include "links/link.h"
+#include "links/near_limit.h"
 
 namespace warren::links {
 
@@ -36,12 +35,14 @@ struct LinkCounters {
   uint64_t skipped = 0;    // Messages of a source stream that it could not deliver.
 };
 
-// What an attempt to run a link leaves to the next one on this node.
+// What an attempt to run a link leaves to the next one on this node. It also survives a pause,
+// and a change of the definition that keeps the source.
 struct LinkMemory {
-  bool has_failed = false;   // And the destination has accepted no message since.
-  int64_t most_returns = 0;  // Of a message in the latest attempt that has taken one.
-  // Copies of the unsettled messages that the source may drop after two more returns.
-  std::map<amqp::DeliveryTag, KeptMessage> near_limit;
+  bool has_failed = false;      // And the destination has accepted no message since.
+  int64_t most_returns = 0;     // Of a message in the latest attempt that has taken one.
+  std::string queue;            // The source queue of that attempt.
+  uint32_t delivery_limit = 0;  // That it has assumed.
+  NearLimit near_limit;
   std::string last_gap;  // Describes the latest messages that a source stream has skipped.
 };
 

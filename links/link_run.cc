@@ -203,7 +203,8 @@ void ConnectedRun::Stop(base::Callback<void()> stopped) {
   is_lingering_ = true;
   logic_->BeforeStop([this] {
     is_lingering_ = false;
-    if (IsBlocked(End::kDestination) || checks_without_confirm_ > 1) return Close();
+    const bool is_stuck = IsBlocked(End::kDestination) || checks_without_confirm_ > 1;
+    if (is_stuck && !transfer()->source().MustEndBeforeStop()) return Close();
     check_->Set(kStopTimeout, [this] { Close(); });
     transfer()->Drain([this] { Close(); });
   });
@@ -218,10 +219,23 @@ void ConnectedRun::Close() {
   wake_->Cancel();
   check_->Cancel();
   *platform_.held_bytes -= std::exchange(flowing_bytes_, 0) + std::exchange(isolated_bytes_, 0);
+  if (transfer() != nullptr) NoteReturns();
   if (poster_ != nullptr) poster_->Close();
   ++closing_;
   for (const End end : {End::kSource, End::kDestination, End::kRefusedQueue}) Disconnect(end);
   OnConnectionClosed();
+}
+
+// Closing the connection returns the unsettled messages to the source, as a failure does.
+void ConnectedRun::NoteReturns() {
+  using Risk = NearLimit::Risk;
+  LinkMemory& memory = progress_->memory;
+  Risk worth_a_copy = stopped_.empty() ? Risk::kFewReturns : Risk::kDropped;
+  if (!stopped_.empty() && transfer()->IsEndangeredByStops()) {
+    memory.has_failed = true;
+    worth_a_copy = Risk::kManyReturns;
+  }
+  memory.near_limit.KeepForNextAttempt(worth_a_copy, platform_.held_bytes);
 }
 
 void ConnectedRun::Disconnect(End end) {

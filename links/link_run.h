@@ -120,6 +120,7 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   absl::Status About(End end, const absl::Status& why) const;
   template <typename Notify>  // Notify(LinkRunOwner&)
   void NotifyOwner(Notify notify);
+  void NoteReturns();
   void Disconnect(End end);
   void OnConnectionClosed();
   bool ExceedsMemoryLimits() const;

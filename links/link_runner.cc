@@ -22,7 +22,7 @@ class LinkRunnerImpl final : public LinkRunner,
                              public LinkRunOwner,
                              public std::enable_shared_from_this<LinkRunnerImpl> {
  public:
-  LinkRunnerImpl(const LinkPlatform* platform, LinkSpec spec, uint64_t seed)
+  LinkRunnerImpl(const LinkPlatform* platform, LinkSpec spec, uint64_t seed, LinkMemory memory)
       : platform_(*platform),
         spec_(std::move(spec)),
         progress_(std::make_shared<LinkProgress>(LinkProgress{
@@ -30,7 +30,8 @@ class LinkRunnerImpl final : public LinkRunner,
                                  spec_.reconnect_delay, seed),
             .log = platform_.log.With({{"component", spec_.id.component},
                                        {"vhost", spec_.id.vhost},
-                                       {"link", spec_.id.name}})})),
+                                       {"link", spec_.id.name}}),
+            .memory = std::move(memory)})),
         retry_(platform_.make_timer()) {
     status_.id = spec_.id;
     SetState(LinkState::kStarting);
@@ -94,6 +95,8 @@ class LinkRunnerImpl final : public LinkRunner,
     run->Close();
   }
 
+  LinkMemory TakeMemory() override { return std::exchange(progress_->memory, {}); }
+
   LinkStatus status() const override {
     LinkStatus status = status_;
     status.counters = progress_->counters;
@@ -105,6 +108,8 @@ class LinkRunnerImpl final : public LinkRunner,
     }
     status.data = spec_.data;
     if (const auto run = run_ != nullptr ? run_ : LingeringRun()) run->Describe(&status);
+    status.last_copies = progress_->memory.near_limit.last_copies();
+    AddOnlyCopies(progress_->memory.near_limit.dropped(), &status);
     if (IsLingering(status)) {
       status.last_error = absl::StrCat(status.details.at(kWhyLingering).as_string().c_str(),
                                        status.last_error.empty() ? "" : "; ", status.last_error);
@@ -246,9 +251,20 @@ std::string_view StateName(LinkState state) {
   return "";
 }
 
+void AddOnlyCopies(uint64_t messages, LinkStatus* status) {
+  status->only_copies = messages;
+  if (status->only_copies == 0) return;
+  absl::StrAppend(&status->last_error, status->last_error.empty() ? "" : "; ",
+                  "the source has probably dropped ", status->only_copies,
+                  " messages at its delivery limit, and only this node has copies: let the link "
+                  "move them on this node before you delete the link, change its source URI or "
+                  "queue, or stop the node");
+}
+
 std::shared_ptr<LinkRunner> LinkRunner::Start(const LinkPlatform* platform, LinkSpec spec,
-                                              uint64_t seed) {
-  auto runner = std::make_shared<LinkRunnerImpl>(platform, std::move(spec), seed);
+                                              uint64_t seed, LinkMemory memory) {
+  auto runner =
+      std::make_shared<LinkRunnerImpl>(platform, std::move(spec), seed, std::move(memory));
   runner->Begin();
   return runner;
 }

@@ -15,6 +15,9 @@ namespace warren::links {
 inline constexpr char kWhyLingering[] = "why_lingering";
 inline bool IsLingering(const LinkStatus& status) { return status.details.contains(kWhyLingering); }
 
+// Adds the number of messages that exist only on this node to the status, and a warning.
+void AddOnlyCopies(uint64_t messages, LinkStatus* status);
+
 // Keeps one link running: connects it, starts its LinkLogic, and retries after failures. If only
 // the destination fails, only the destination is connected again.
 //
@@ -26,7 +29,7 @@ class LinkRunner {
  public:
   // `seed` selects the URIs of the first attempt.
   static std::shared_ptr<LinkRunner> Start(const LinkPlatform* platform, LinkSpec spec,
-                                           uint64_t seed);
+                                           uint64_t seed, LinkMemory memory = {});
   virtual ~LinkRunner() = default;
 
   virtual const LinkSpec& spec() const = 0;
@@ -36,7 +39,8 @@ class LinkRunner {
   // Calls `stopped` when all connections are closed: within ten seconds, unless the link lingers.
   virtual void Stop(base::Callback<void()> stopped) = 0;
   virtual bool OnSuccessor(Successor successor) = 0;  // See LinkLogic; after Stop().
-  virtual void Abandon() = 0;  // Ends a link that lingers, and logs what that costs.
+  virtual void Abandon() = 0;           // Ends a link that lingers, and logs what that costs.
+  virtual LinkMemory TakeMemory() = 0;  // Requires: the link has stopped.
   virtual LinkStatus status() const = 0;
   virtual bool HasEnded() const = 0;  // It has done its work, or has given up.
 };

@@ -8,6 +8,14 @@
 #include "broker/routing/stable_hash.h"
 
 namespace warren::links {
+namespace {
+
+// The URIs include the credentials: only a user who can read the source may get its messages.
+bool IsSameBroker(const Endpoint& a, const Endpoint& b) {
+  return a.uris.hash() == b.uris.hash() && a.vhost == b.vhost;
+}
+
+}  // namespace
 
 LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
     : platform_(std::move(platform)),
@@ -29,6 +37,7 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
     if (!spec.is_node_local && spec.make_logic != nullptr) shared_.push_back(spec.id);
   }
   has_news_ = true;
+  ReviewLegacies();
 }
 
 void LinkSet::Update(const Lease& lease) {
@@ -100,7 +109,9 @@ void LinkSet::StartMissing() {
   }
   for (const LinkSpec& spec : specs_) {
     if (!MayRun(spec) || runners_.contains(spec.id) || waiting.contains(spec.id)) continue;
-    runners_[spec.id] = Start(&platform_, spec);
+    auto legacy = legacies_.extract(spec.id);
+    runners_[spec.id] =
+        Start(&platform_, spec, legacy ? std::move(legacy.mapped().memory) : LinkMemory());
   }
 }
 
@@ -126,27 +137,57 @@ void LinkSet::UpdateCleanups() {
   });
 }
 
-std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec) {
+std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec,
+                                           LinkMemory memory) {
   const LinkId& id = spec.id;
   const std::string names =
       absl::StrCat(cluster_id_, "\n", id.component, "\n", id.vhost, "\n", id.name, "\n", id.worker,
                    "\n", spec.is_node_local ? self_.value() : 0);
   spec.identity = absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
-  return LinkRunner::Start(platform, std::move(spec), platform_.seed + ++started_);
+  return LinkRunner::Start(platform, std::move(spec), platform_.seed + ++started_,
+                           std::move(memory));
 }
 
 void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
   const auto entry = stopping_.emplace(runner->spec().id, runner);
   runner->Stop([this, runner, entry] {
     stopping_.erase(entry);
+    Keep(runner->spec().id, {runner->spec().source, runner->TakeMemory()});
     if (!is_stopped_) return StartMissing();
     if (stopping_.empty()) std::exchange(all_stopped_, nullptr)();
   });
 }
 
+void LinkSet::Keep(LinkId link, Legacy legacy) {
+  LinkMemory& memory = legacy.memory;
+  if (memory.near_limit.empty() && !memory.has_failed) return;
+  memory.last_gap.clear();
+  const bool has_only_copies = memory.near_limit.dropped() > 0;
+  if (has_only_copies && Find(link) == nullptr) link.worker = 0;  // It may have fewer workers now.
+  const LinkSpec* const next = Find(link);
+  if (next == nullptr || !IsSameBroker(next->source, legacy.source)) {
+    return memory.near_limit.Discard(
+        platform_.log.With(
+            {{"component", link.component}, {"vhost", link.vhost}, {"link", link.name}}),
+        is_stopped_ ? "the node stops" : "the link was deleted, or has another source");
+  }
+  if (const auto earlier = legacies_.find(link); earlier != legacies_.end()) {
+    earlier->second.memory.near_limit.Append(std::move(memory.near_limit));
+  } else {
+    legacies_.emplace(link, std::move(legacy));
+  }
+  // A link that runs already gets the copies with its next start.
+  if (has_only_copies && runners_.contains(link)) Stop(runners_.extract(link).mapped());
+}
+
+void LinkSet::ReviewLegacies() {
+  for (auto& [link, legacy] : std::exchange(legacies_, {})) Keep(link, std::move(legacy));
+}
+
 void LinkSet::StopAll(base::Callback<void()> stopped) {
   is_stopped_ = true;
   specs_.clear();
+  ReviewLegacies();
   for (const Cleanup& cleanup : std::exchange(cleanups_, {})) {
     if (cleanup.runner != nullptr) Stop(cleanup.runner);
   }
@@ -170,6 +211,15 @@ void LinkSet::AbandonLingering() {
   for (const auto& [id, runner] : stopping_) runner->Abandon();
 }
 
+// The source is about to drop the last copies of a run that stops.
+uint64_t LinkSet::CountLeftCopies(const LinkId& link) const {
+  const auto legacy = legacies_.find(link);
+  uint64_t copies = legacy == legacies_.end() ? 0 : legacy->second.memory.near_limit.dropped();
+  for (auto [each, end] = stopping_.equal_range(link); each != end; ++each)
+    copies += each->second->status().last_copies;
+  return copies;
+}
+
 // A link that lingers is listed instead of its successor, and also if its definition was deleted.
 std::vector<LinkStatus> LinkSet::List() const {
   std::vector<LinkStatus> list = ListLingering();
@@ -177,9 +227,11 @@ std::vector<LinkStatus> LinkSet::List() const {
   for (const LinkStatus& status : list) lingering.insert(status.id);
   for (const LinkSpec& spec : specs_) {
     if (lingering.contains(spec.id)) continue;
+    const uint64_t copies = CountLeftCopies(spec.id);
     if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
       list.push_back(runner->second->status());
-    } else if (assignment_.Owns(spec.id)) {  // The link waits for its handover or its previous run.
+    } else if (assignment_.Owns(spec.id) || copies > 0) {
+      // The link waits for its handover or its previous run, or has left copies on this node.
       LinkStatus& status = list.emplace_back();
       status.id = spec.id;
       status.state = spec.is_paused ? LinkState::kPaused : LinkState::kStarting;
@@ -189,6 +241,8 @@ std::vector<LinkStatus> LinkSet::List() const {
       }
       status.since = platform_.clock->WallNow();
       status.data = spec.data;
+      status.last_copies = copies;
+      AddOnlyCopies(copies, &status);
     }
   }
   if (!lingering.empty()) {

@@ -58,13 +58,22 @@ class LinkSet {
     std::shared_ptr<LinkRunner> runner{};  // Null until it starts.
   };
 
+  struct Legacy {  // Of a link that has stopped with a failure or with copies.
+    Endpoint source;
+    LinkMemory memory;
+  };
+
   const LinkSpec* Find(const LinkId& link) const;
   bool MayRun(const LinkSpec& spec) const;
   void StopOutdated();
   void StartMissing();
   void UpdateCleanups();
-  std::shared_ptr<LinkRunner> Start(const LinkPlatform* platform, LinkSpec spec);
+  std::shared_ptr<LinkRunner> Start(const LinkPlatform* platform, LinkSpec spec,
+                                    LinkMemory memory = {});
   void Stop(const std::shared_ptr<LinkRunner>& runner);
+  void Keep(LinkId link, Legacy legacy);
+  void ReviewLegacies();
+  uint64_t CountLeftCopies(const LinkId& link) const;
 
   const LinkPlatform platform_;
   LinkPlatform cleanup_platform_;
@@ -81,7 +90,8 @@ class LinkSet {
   std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;
   std::list<Cleanup> cleanups_;
   std::multimap<LinkId, std::shared_ptr<LinkRunner>> stopping_;
-  bool has_peers_ = false;  // Other nodes may run links, according to the last lease.
+  std::map<LinkId, Legacy> legacies_;  // Until the link starts on this node again.
+  bool has_peers_ = false;             // Other nodes may run links, according to the last lease.
   uint64_t started_ = 0;
   base::Callback<void()> all_stopped_;
 };

@@ -51,6 +51,8 @@ struct LinkStatus {
   uint64_t held_messages = 0;  // Taken from the source, and not settled yet.
   uint64_t held_bytes = 0;
   uint64_t isolated_messages = 0;  // The part of them that the destination refuses permanently.
+  uint64_t last_copies = 0;        // Messages without a return left at the source's delivery limit.
+  uint64_t only_copies = 0;        // The part of them that the source has dropped already.
   std::string source_uri, destination_uri;  // Of the latest attempt, without credentials.
   std::shared_ptr<const LinkData> data;     // See LinkSpec::data.
   boost::json::object details;              // See LinkLogic::Describe().

@@ -20,6 +20,7 @@ namespace client = amqp::client;
 constexpr absl::Duration kGetInterval = absl::Milliseconds(100);  // While the queue is empty.
 constexpr absl::Duration kAcknowledgementDelayMax = absl::Minutes(5);
 constexpr size_t kRemovedBindingsMax = 4096;  // The periodic repetition restores further ones.
+constexpr absl::Duration kQuietWaitMax = absl::Seconds(1);
 constexpr char kStreamOffset[] = "x-stream-offset";
 
 std::optional<int64_t> NumberInHeader(std::string_view encoded_properties, std::string_view name) {
@@ -77,12 +78,12 @@ void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
 // held messages back, so they arrive twice. At a known delivery limit it has dropped them, and the
 // link has the only copies.
 void SourceConsumer::OnClosed(const absl::Status& why) {
-  const LinkMemory& memory = run_->memory();
-  const bool has_only_copies = options_.is_quorum_queue && !memory.near_limit.empty() &&
-                               memory.most_returns >= options_.delivery_limit;
+  const bool has_only_copies =
+      options_.is_quorum_queue && run_->memory().near_limit.last_copies() > 0;
   if (!(options_.uses_get || has_only_copies) || !absl::IsFailedPrecondition(why) ||
       unacknowledged_.empty())
     return run_->Fail(why);
+  run_->memory().near_limit.OnReturned();
   unacknowledged_ = settled_tags_ = {};
   tag_.clear();
   is_changing_ = true;
@@ -104,20 +105,38 @@ bool SourceConsumer::CountsReturns() const {
   return !is_warren_ && options_.delivery_limit > 0 && Acknowledges();
 }
 
-bool SourceConsumer::IsNearLimit(const client::DeliveryView& message) const {
-  return CountsReturns() && ReturnsOf(message) >= int64_t{options_.delivery_limit} - 2;
+// A count above the limit proves that an assumed limit is wrong.
+NearLimit::Risk SourceConsumer::RiskOf(int64_t returns) const {
+  const int64_t limit = options_.delivery_limit;
+  if (returns == limit || (returns > limit && options_.is_quorum_queue))
+    return NearLimit::Risk::kLastReturn;
+  return AreMany(returns) ? NearLimit::Risk::kManyReturns : NearLimit::Risk::kFewReturns;
 }
 
 bool SourceConsumer::MustProbe() const {
   // The link's own queue has no limit. One message at a time would let a full queue at the
   // destination stop the messages of other queues.
-  if (!CountsReturns() || !run_->memory().has_failed || !options_.exchange.empty()) return false;
+  if (!CountsReturns() || !options_.exchange.empty()) return false;
+  // A worker does not know how often its siblings have returned the messages.
+  const bool doubts = options_.has_siblings && !has_seen_few_returns_;
+  if (!run_->memory().has_failed && !doubts) return false;
   const int64_t returns = run_->memory().most_returns;
   // A single message would return behind the others. If the limit is known, that can be put off.
   if (options_.is_quorum_queue) return returns + 1 >= (options_.delivery_limit + 1) / 2;
-  // The end of the probe is a cancel; see Options::must_not_cancel. Only quorum queues have counts.
-  const bool has_counts = returns > 0 || options_.delivery_limit != cluster::kAssumedDeliveryLimit;
+  return MayCancel();  // That is the end of a probe.
+}
+
+// See Options::must_not_cancel. Only quorum queues have counts.
+bool SourceConsumer::MayCancel() const {
+  const bool has_counts =
+      run_->memory().most_returns > 0 || options_.delivery_limit != cluster::kAssumedDeliveryLimit;
   return !options_.must_not_cancel && (!is_version_3_ || has_counts);
+}
+
+// A sibling would get the returned messages, and return them again.
+bool SourceConsumer::MustEndBeforeStop() const {
+  return CountsReturns() && !EndsQuietly() && MayCancel() &&
+         (sees_many_returns_ || is_probing_ || options_.has_siblings);
 }
 
 // Returns how many more deliveries the source may be allowed.
@@ -129,7 +148,11 @@ uint64_t SourceConsumer::Ungranted() const {
 // ---- The consumer -------------------------------------------------------------------------------
 
 void SourceConsumer::Update(Demand demand) {
-  if (run_->IsOver() || is_changing_) return;
+  if (run_->IsOver()) return;
+  // The answer to that cancel can be behind many deliveries.
+  if (cancel_at_ && !is_consuming()) return Acknowledge();
+  if (is_changing_) return;
+  if (is_consuming() && demand == Demand::kEnd) return CancelWhenQuiet();
   if (is_consuming() && MustEnd(demand)) return EndConsumer();
   if (!is_consuming()) {
     Acknowledge();
@@ -174,6 +197,22 @@ void SourceConsumer::EndConsumer() {
     is_quiet_ = taken == taken_;
     events_.changed();
     is_quiet_ = false;
+  });
+}
+
+// The first count of 0 can precede the last delivery. A higher count promises another delivery,
+// except in a stream, or while another consumer is the active one.
+void SourceConsumer::CancelWhenQuiet() {
+  if (!cancel_at_) cancel_at_ = run_->Now() + kQuietWaitMax;
+  if (IsFull() || empty_looks_ >= 2 || run_->Now() >= *cancel_at_)
+    return Cancel(std::exchange(tag_, ""));
+  if (std::exchange(is_looking_, true)) return;
+  client::QueueSpec queue(options_.consumer.queue);
+  queue.passive = true;
+  channel_->DeclareQueue(queue, [this](const absl::StatusOr<client::Reply>& reply) {
+    is_looking_ = false;
+    empty_looks_ = reply.ok() && reply->messages == 0 ? empty_looks_ + 1 : 0;
+    if (empty_looks_ > 0) events_.changed();
   });
 }
 
@@ -278,7 +317,10 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   const int64_t returns = CountsReturns() ? std::min<int64_t>(ReturnsOf(message), INT32_MAX) : 0;
   int64_t& most_returns = run_->memory().most_returns;
   most_returns = taken_ == 1 ? returns : std::max(most_returns, returns);
-  sees_many_returns_ = CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
+  sees_many_returns_ = AreMany(returns);
+  has_seen_few_returns_ = has_seen_few_returns_ || !sees_many_returns_;
+  if (CountsReturns() && returns + 2 >= options_.delivery_limit)
+    run_->memory().near_limit.Add(message, RiskOf(returns));
   if (is_probing_) {  // In a stream, the next consumer must continue after this message.
     const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
     if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);

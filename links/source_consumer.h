@@ -47,6 +47,7 @@ class SourceConsumer {
     // messages before this one has moved its own, and a classic queue of RabbitMQ 3 would crash.
     // So its channel is replaced. At a quorum queue it may also be cancelled when it is idle.
     bool must_not_cancel = false;
+    bool has_siblings = false;  // Other workers consume the queue, and stop at the same time.
     // The exchange that the queue is bound to, if the link has bound it.
     std::string exchange{};
     // For a consumer that begins during SetSharing().
@@ -64,6 +65,9 @@ class SourceConsumer {
 
   enum class Demand : uint8_t {
     kNone,  // Cancel the consumer.
+    // Cancel the consumer as soon as no delivery is on its way, or after a second.
+    // Acknowledgements wait until then.
+    kEnd,
     kKeep,  // Keep a consumer that exists, but start none.
     // Keep a consumer that exists, even at `messages_max`. The last acknowledgements then wait only
     // until the next Tick(). The deliveries that they allow return when the link ends.
@@ -86,11 +90,16 @@ class SourceConsumer {
   void Settle(amqp::DeliveryTag tag);
   void Reject(amqp::DeliveryTag tag);
 
-  // Returns true if the source may drop the message after two more returns.
-  bool IsNearLimit(const amqp::client::DeliveryView& message) const;
+  bool CountsReturns() const;  // The source does, and drops a message at its delivery limit.
+  // Returns true if a message of this attempt would have used half of the delivery limit after
+  // another return.
+  bool WouldSeeManyReturns() const { return AreMany(run_->memory().most_returns + 1); }
   // Returns true if the latest message has used half of the delivery limit. Those behind it have
   // probably been returned as often.
   bool SeesManyReturns() const { return sees_many_returns_; }
+  // Returns true if a stop must begin with Demand::kEnd. Otherwise the source would send further
+  // messages, and count their return, which brings them close to the limit.
+  bool MustEndBeforeStop() const;
   bool is_warren() const { return is_warren_; }
   // Returns true if acknowledgements wait before the consumer ends.
   bool EndsQuietly() const {
@@ -107,6 +116,8 @@ class SourceConsumer {
   std::vector<amqp::client::BindingSpec> TakeRemovedBindings() {
     return std::exchange(removed_, {});
   }
+  // Returns true if the source sends nothing until the one message of a probe is settled.
+  bool WaitsForProbe() const { return is_probing_ && MustProbe() && IsFull(); }
   bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
   bool IsIdle() const { return gets_ == 0 && taken_ == settled_; }
   bool IsFull() const { return is_consuming() && taken_ >= granted_; }
@@ -116,7 +127,11 @@ class SourceConsumer {
 
  private:
   bool Acknowledges() const { return options_.consumer.ack == amqp::client::AckMode::kManual; }
-  bool CountsReturns() const;
+  bool AreMany(int64_t returns) const {
+    return CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
+  }
+  NearLimit::Risk RiskOf(int64_t returns) const;
+  bool MayCancel() const;
   bool MustProbe() const;
   uint16_t WantedPrefetch() const { return MustProbe() ? 1 : options_.prefetch; }
   uint64_t Ungranted() const;
@@ -125,6 +140,7 @@ class SourceConsumer {
   void OpenNextChannel();
   bool MustEnd(Demand demand) const;
   void EndConsumer();
+  void CancelWhenQuiet();
   void Consume();
   void Cancel(const std::string& tag);
   void OnChanged();
@@ -153,11 +169,14 @@ class SourceConsumer {
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
 
-  bool is_looking_ = false;  // Whether deliveries are on their way.
-  bool is_quiet_ = false;    // None has arrived during the look that has just ended.
+  bool is_looking_ = false;   // Whether deliveries are on their way.
+  bool is_quiet_ = false;     // None has arrived during the look that has just ended.
+  uint32_t empty_looks_ = 0;  // In a row; see CancelWhenQuiet().
+  std::optional<base::MonotonicTime> cancel_at_;
   bool is_overtaken_ = false;
 
   bool sees_many_returns_ = false;
+  bool has_seen_few_returns_ = false;
   std::vector<amqp::client::BindingSpec> removed_;
 
   base::IntervalSet unacknowledged_;  // Delivery tags.

@@ -17,8 +17,11 @@ constexpr absl::Duration kRebindInterval = absl::Seconds(3);
 constexpr absl::Duration kWatchedRebindInterval = absl::Minutes(1);
 // After a node has failed, a broker keeps the consumer of its link for at most three heartbeats.
 constexpr absl::Duration kOldConsumerMax = absl::Seconds(35);
+// The other workers of a shovel have cancelled their consumers after this time, also on other
+// nodes.
+constexpr absl::Duration kSiblingsEndMax = absl::Seconds(2);
+constexpr absl::Duration kEndLookPause = absl::Milliseconds(50);
 constexpr size_t kOverheadBytes = 256;  // Of each held message, so that empty ones count, too.
-constexpr amqp::DeliveryTag kCopyTag;   // No delivery has it.
 
 SourceConsumer::Options SourceOf(const Transfer::Options& options) {
   SourceConsumer::Options source = options.source;
@@ -36,13 +39,16 @@ Transfer::Transfer(LinkRun* run, Options options, std::shared_ptr<client::Channe
       options_(std::move(options)),
       created_(run->Now()),
       source_(run, SourceOf(options_), std::move(channel),
-              {.delivered = [this](const client::DeliveryView& message) { OnDelivery(message); },
+              {.delivered =
+                   [this](const client::DeliveryView& message) {
+                     Hold(message);
+                     Update();
+                   },
                .changed = [this] { Update(); }}),
       isolated_(run, options_.refused_queue,
                 [this](const HeldMessage& message) {
                   ++run_->counters().set_aside;
-                  if (message.content.tag() != kCopyTag) source_.Settle(message.content.tag());
-                  Release(message);
+                  Settle(message);
                   pace_->Set(absl::ZeroDuration(), [this] { Update(); });
                 }),
       sink_(make_sink(SinkEvents())),
@@ -73,14 +79,19 @@ MessageSink::Events Transfer::SinkEvents() {
 }
 
 void Transfer::Start() {
-  std::map<amqp::DeliveryTag, KeptMessage>& near_limit = run_->memory().near_limit;
-  if (!near_limit.empty()) {
-    near_limit.erase(std::next(near_limit.begin()), near_limit.end());
-    client::DeliveryView copy = near_limit.begin()->second.view();
-    copy.tag = kCopyTag;
-    Hold(copy);
-    has_copy_ = true;
+  LinkMemory& memory = run_->memory();
+  const std::string& queue = options_.source.consumer.queue;
+  if (!memory.queue.empty() && memory.queue != queue) {
+    memory.near_limit.Discard(run_->log(), "the link has another source queue");
+    memory = {};
   }
+  memory.queue = queue;
+  const uint32_t limit = options_.source.delivery_limit;
+  if (std::exchange(memory.delivery_limit, limit) != limit) memory.near_limit.KeepOnlyDropped();
+  memory.near_limit.Resend([this](const client::DeliveryView& copy) {
+    Hold(copy);
+    ++copies_;
+  });
   sink_->Open();
   Tick();
 }
@@ -97,19 +108,21 @@ void Transfer::SetSharing(bool shares) {
 }
 
 void Transfer::Drain(base::Callback<void()> drained) {
-  is_draining_ = true;
   drained_ = std::move(drained);
-  sink_->Stop();
+  ends_consumer_ = !is_draining_ && source_.MustEndBeforeStop();
+  if (ends_consumer_ && options_.source.has_siblings && !return_at_)
+    return_at_ = run_->Now() + kSiblingsEndMax;
+  if (!ends_consumer_) StopSending();
   Update();
+}
+
+void Transfer::StopSending() {
+  ends_consumer_ = false;
+  is_draining_ = true;
+  sink_->Stop();
 }
 
 // ---- Messages -----------------------------------------------------------------------------------
-
-void Transfer::OnDelivery(const client::DeliveryView& message) {
-  if (source_.IsNearLimit(message)) run_->memory().near_limit.emplace(message.tag, message);
-  Hold(message);
-  Update();
-}
 
 void Transfer::Hold(const client::DeliveryView& message) {
   const size_t bytes = kOverheadBytes + message.properties.size() + message.body.size();
@@ -125,19 +138,18 @@ void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
   if (fate == MessageSink::Fate::kAccepted) {
     if (options_.on_accepted) options_.on_accepted();
     is_doubted_ = false;
-    if (!has_copy_ && !source_.SeesManyReturns()) run_->memory().has_failed = false;
+    if (copies_ == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   } else {
     ++run_->counters().dropped;
   }
   if (message.is_isolated) isolated_.OnAccepted(message);
-  if (message.content.tag() != kCopyTag) source_.Settle(message.content.tag());
-  Release(message);
+  Settle(message);
 }
 
 void Transfer::OnRefused(HeldMessage message, const std::string& why) {
   ++run_->counters().refused;
   // Other messages can pass this one.
-  if (!has_copy_ && !source_.SeesManyReturns()) run_->memory().has_failed = false;
+  if (copies_ == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   const bool rejects = options_.rejects_refused && options_.refused_queue.empty();
   if (!message.is_isolated) {
     run_->log().Warning("link.message_refused", {{"bytes", message.content.view().body.size()},
@@ -146,19 +158,23 @@ void Transfer::OnRefused(HeldMessage message, const std::string& why) {
   }
   if (!rejects) return isolated_.Add(std::move(message), why);
   ++run_->counters().dropped;
-  if (message.content.tag() != kCopyTag) source_.Reject(message.content.tag());
+  if (!NearLimit::IsCopy(message.content.tag())) source_.Reject(message.content.tag());
+  Release(message);
+}
+
+void Transfer::Settle(const HeldMessage& message) {
+  if (!NearLimit::IsCopy(message.content.tag())) source_.Settle(message.content.tag());
   Release(message);
 }
 
 void Transfer::Release(const HeldMessage& message) {
   --held_;
   held_bytes_ -= message.bytes;
-  if (message.content.tag() == kCopyTag) {
-    has_copy_ = false;
-    return run_->memory().near_limit.clear();
-  }
-  run_->memory().near_limit.erase(message.content.tag());
-  ++run_->counters().settled;
+  NearLimit& near_limit = run_->memory().near_limit;
+  const bool is_copy = NearLimit::IsCopy(message.content.tag());
+  if (is_copy) --copies_;
+  const bool was_dropped = near_limit.Remove(message.content.tag());
+  if (!is_copy || was_dropped) ++run_->counters().settled;
 }
 
 // Without acknowledgements, the source would go on sending messages that cannot be returned.
@@ -173,18 +189,25 @@ void Transfer::OnSinkFailed(const absl::Status& why) {
 // Does everything that the latest events have made possible.
 void Transfer::Update() {
   if (run_->IsOver() || std::exchange(is_updating_, true)) return;
-  if (!is_draining_) SendWaiting();
+  // The single message of a probe would return behind the others.
+  const bool sends = ends_consumer_ ? held_ == 1 && !options_.source.has_siblings : !is_draining_;
+  if (sends) SendWaiting();
   source_.Update(DemandOnSource());
+  if (ends_consumer_ && !source_.is_consuming() && !source_.is_changing()) StopSending();
   is_updating_ = false;
   // A handover needs the answers and the returns that are behind the messages, and RabbitMQ closes
   // a connection that is not read for 30 s. So only the node's limit applies then.
-  const bool hands_over = shares_ || returns_.is_collecting() || is_handing_over_;
+  const bool hands_over = shares_ || returns_.is_collecting() || is_handing_over_ || ends_consumer_;
   const size_t stuck_bytes = hands_over ? held_bytes_ : isolated_.bytes();
-  run_->SetHeldBytes(held_bytes_ - stuck_bytes, stuck_bytes);
+  // NearLimit counts the copies. The link holds no other messages meanwhile.
+  copies_ > 0 ? run_->SetHeldBytes(0, 0)
+              : run_->SetHeldBytes(held_bytes_ - stuck_bytes, stuck_bytes);
+  const bool awaits_siblings = return_at_ && held_ > 0 && run_->Now() < *return_at_;
+  if (ends_consumer_ || awaits_siblings) pace_->Set(kEndLookPause, [this] { Update(); });
   if (source_.is_changing()) return;
   if (is_draining_) {
-    if (!sink_->AwaitsAnswers()) std::exchange(drained_, nullptr)();
-  } else if (is_open_ && source_.IsDone()) {
+    if (!sink_->AwaitsAnswers() && !awaits_siblings) std::exchange(drained_, nullptr)();
+  } else if (is_open_ && copies_ == 0 && source_.IsDone()) {
     run_->Finish();
   } else if (is_open_ && !is_reported_ && (!is_doubted_ || held_ == isolated_.size())) {
     is_reported_ = true;
@@ -196,6 +219,7 @@ void Transfer::Update() {
 // next one would take the queue for empty, and finish. So the consumer stays while messages are
 // on their way.
 Demand Transfer::DemandOnSource() const {
+  if (ends_consumer_) return Demand::kEnd;
   if (options_.when_empty == WhenEmpty::kFinish && !source_.is_warren() && source_.is_consuming()) {
     if (is_draining_ ? sink_->AwaitsAnswers() : held_ > 0) return Demand::kStay;
   }
@@ -204,7 +228,7 @@ Demand Transfer::DemandOnSource() const {
   if (returns_.is_collecting() && !is_draining_) return Demand::kKeep;
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
-  return is_open_ && !has_copy_ && !is_draining_ ? Demand::kTake : Demand::kKeep;
+  return is_open_ && copies_ == 0 && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
 // At a Warren source, the end of the sharing has renewed the consumer already. A single active
@@ -293,7 +317,8 @@ std::string Transfer::Problem() const {
   std::string text = isolated_.Problem();
   if (text.empty()) text = sink_->Problem();
   if (!text.empty()) text = absl::StrCat("destination ", run_->Uri(End::kDestination), ": ", text);
-  if (!has_copy_) return text;
+  const bool is_stuck_probe = isolated_.size() > 0 && source_.WaitsForProbe();
+  if (copies_ == 0 && !is_stuck_probe) return text;
   return absl::StrCat(text, text.empty() ? "" : "; ",
                       "the link takes no messages until the destination accepts one, because the "
                       "source would soon drop them: its delivery limit is assumed to be ",

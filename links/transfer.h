@@ -31,7 +31,7 @@ namespace warren::links {
 // keeps its messages and its consumer, so the source sees no returns.
 //
 // If the source has returned a message almost as often as it allows, the next attempt of the link
-// does not consume. It sends a copy of that message instead, until the destination accepts it.
+// does not consume. It sends copies instead, until the destination accepts them; see NearLimit.
 //
 // Threads: the links' thread. Must live until the connections are closed, so the LinkLogic owns it.
 class Transfer {
@@ -79,8 +79,15 @@ class Transfer {
   void SetQueueKept(bool is_kept) { source_.SetQueueKept(is_kept); }
   void OnOvertaken() { source_.OnOvertaken(); }
   void RetryDestination() { sink_->Open(); }
-  // Sends nothing more. Calls `drained` when the messages that were sent are acknowledged.
+  // Sends nothing more. Calls `drained` when the messages that were sent are acknowledged. Near a
+  // delivery limit, it first ends the consumer: each acknowledgement would cause another delivery,
+  // which the source would take back.
   void Drain(base::Callback<void()> drained);
+  // Returns true if further stops of the link could use up the delivery limit of its messages.
+  // A migration avoids that by itself, without duplicates; see federation::MoveStop.
+  bool IsEndangeredByStops() const {
+    return held_ > 0 && source_.WouldSeeManyReturns() && !options_.source.is_quorum_queue;
+  }
   bool AwaitsAnswers() const { return sink_->AwaitsAnswers(); }
   // Returns why messages do not flow, or an empty text.
   std::string Problem() const;
@@ -88,12 +95,13 @@ class Transfer {
 
  private:
   MessageSink::Events SinkEvents();
-  void OnDelivery(const amqp::client::DeliveryView& message);
   void Hold(const amqp::client::DeliveryView& message);
   void OnSettled(const HeldMessage& message, MessageSink::Fate fate);
   void OnRefused(HeldMessage message, const std::string& why);
   void OnSinkFailed(const absl::Status& why);
+  void Settle(const HeldMessage& message);
   void Release(const HeldMessage& message);
+  void StopSending();
   void Update();
   SourceConsumer::Demand DemandOnSource() const;
   bool AwaitsEarlierRun();
@@ -116,13 +124,15 @@ class Transfer {
   base::Ring<HeldMessage> waiting_;
   size_t held_ = 0;  // Messages in all places.
   size_t held_bytes_ = 0;
-  bool has_copy_ = false;  // Of a message near its delivery limit.
+  size_t copies_ = 0;  // From NearLimit::Resend().
 
   bool is_wanted_;
   bool is_open_ = false;      // The sink.
   bool is_doubted_ = false;   // The sink has failed, and has not answered for a message since.
   bool is_reported_ = false;  // As working.
   bool is_updating_ = false;
+  bool ends_consumer_ = false;                    // The first step of Drain().
+  std::optional<base::MonotonicTime> return_at_;  // Until then, siblings would get the messages.
   bool is_draining_ = false;
   base::Callback<void()> drained_;
 

@@ -10,6 +10,7 @@
 
 #include "broker/ports/link_extensions.h"
 #include "links/forwarder.h"
+#include "links/link_set.h"
 #include "links/testing/test_run.h"
 
 namespace warren::links {
@@ -26,7 +27,7 @@ class CopyLogic final : public LinkLogic {
   explicit CopyLogic(Transfer::Options options) : options_(std::move(options)) {
     options_.source.consumer.queue = "in";
     options_.source.prefetch = std::max<uint16_t>(options_.source.prefetch, 10);
-    options_.source.delivery_limit = 20;
+    if (options_.source.delivery_limit == 0) options_.source.delivery_limit = 20;
   }
 
   void Begin(LinkRun* run) override {
@@ -301,6 +302,123 @@ TEST_F(TransferTest, PausesBeforeTheSourceDropsAMessage) {
     PassSeconds(*run, 1);
   }
   EXPECT_EQ(arrived, "abbc");  // The first "b" is the copy.
+}
+
+// The link runs in a LinkSet, which replaces its runner whenever the definition changes.
+class PausedTransferTest : public TransferTest {
+ protected:
+  class IgnoredLines final : public base::LogSink {
+    void Write(const base::LogRecord& /*record*/) override {}
+  };
+
+  void SetUp() override {
+    testing::ImitateRabbitMq(&source_);
+    Declare(&source_, "in", kQuorum);
+    Declare(&destination_, "out", {{"x-max-length", 1}, {"x-overflow", "reject-publish"}});
+    for (const char* const body : {"a", "b", "c", "d"}) Publish(body);
+    run_.platform.log = base::Logger(&log_);
+    links_.emplace(run_.platform, replication::NodeId(1));
+    spec_.source.uris = {base::Secret("amqp://source")};
+    spec_.destination.uris = {base::Secret("amqp://destination")};
+    spec_.is_node_local = true;
+    spec_.make_logic = [](const auto&) { return std::make_unique<CopyLogic>(Transfer::Options()); };
+  }
+  void TearDown() override {
+    links_->StopAll([] {});
+    PassSeconds(run_, 5);
+    EXPECT_EQ(*run_.platform.held_bytes, 0);
+  }
+
+  void SetPaused(bool is_paused) {
+    spec_.is_paused = is_paused;
+    spec_.revision += "'";
+    links_->Define({spec_}, "cluster");
+    links_->Update({.may_run = true});
+    PassSeconds(run_, 1);
+  }
+  // Other links use up all returns of "b", "c" and "d". Then this link takes them, and pauses.
+  void PauseWithLastCopies() {
+    for (int i = 0; i < 20; ++i) Start();
+    SetPaused(false);
+    SetPaused(true);
+    ASSERT_EQ(source_.Ready("in"), 0);
+  }
+  std::string DrainDestination() {
+    std::string arrived;
+    for (int i = 0; i < 10; ++i) {
+      arrived += Arrived();
+      PassSeconds(run_, 1);
+    }
+    return arrived;
+  }
+
+  testing::TestRun run_{&source_, &destination_};
+  IgnoredLines lines_;
+  base::LogPipeline log_{{}, &lines_, run_.platform.clock};
+  LinkSpec spec_;
+  std::optional<LinkSet> links_;
+};
+
+TEST_F(PausedTransferTest, PausesDoNotUseUpTheDeliveryLimit) {
+  for (int i = 0; i < 80; ++i) SetPaused(i % 2 == 1);
+  EXPECT_EQ(source_.Ready("in"), 3);
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "abbcd");  // The first "b" is the copy.
+}
+
+TEST_F(PausedTransferTest, KeepsTheMessagesThatTheSourceDrops) {
+  PauseWithLastCopies();
+  EXPECT_THAT(links_->List().front().last_error, HasSubstr("has probably dropped 3 messages"));
+  EXPECT_GT(*run_.platform.held_bytes, 0);
+  spec_.source.user = "another administrator";
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "abcd");
+  EXPECT_EQ(links_->List().front().last_error, "");
+  EXPECT_EQ(log_.CountOf(base::LogLevel::kError), 0);
+}
+
+TEST_F(PausedTransferTest, FinishesOnlyWhenItHasMovedItsCopies) {
+  PauseWithLastCopies();
+  spec_.make_logic = [](const auto&) {
+    return std::make_unique<CopyLogic>(Transfer::Options{.source = {.messages_max = 0}});
+  };
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "abcd");
+  EXPECT_EQ(links_->List().front().state, LinkState::kFinished);
+}
+
+TEST_F(PausedTransferTest, TakesOneMessageAfterAPauseAtALowLimit) {
+  spec_.make_logic = [](const auto&) {
+    return std::make_unique<CopyLogic>(Transfer::Options{.source = {.delivery_limit = 1}});
+  };
+  for (const bool is_paused : {false, true, false}) SetPaused(is_paused);
+  EXPECT_EQ(source_.Ready("in"), 2);
+  EXPECT_EQ(DrainDestination(), "abcd");
+}
+
+TEST_F(PausedTransferTest, AnotherWorkerMovesTheCopiesOfARemovedOne) {
+  spec_.id.worker = 1;
+  PauseWithLastCopies();
+  spec_.id.worker = 0;
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "abcd");
+}
+
+TEST_F(PausedTransferTest, AHigherLimitEndsTheWaitForACopy) {
+  for (int i = 0; i < 80; ++i) SetPaused(i % 2 == 1);
+  spec_.make_logic = [](const auto&) {
+    return std::make_unique<CopyLogic>(Transfer::Options{.source = {.delivery_limit = 100}});
+  };
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "abcd");
+}
+
+TEST_F(PausedTransferTest, AnotherUserOfTheSourceGetsNoCopies) {
+  PauseWithLastCopies();
+  spec_.source.uris = {base::Secret("amqp://source"), base::Secret("amqp://mallory@source")};
+  SetPaused(false);
+  EXPECT_EQ(DrainDestination(), "a");
+  EXPECT_EQ(log_.CountOf(base::LogLevel::kError), 1);
 }
 
 TEST_F(TransferTest, ASlowDestinationDoesNotUseUpTheDeliveryLimit) {

@@ -142,7 +142,8 @@ client::ConsumeSpec ShovelLogic::Consumer() const {
 void ShovelLogic::SetLimitAndStart(const Reply& queue) {
   const DeleteAfter& after = keys_.delete_after;
   if (after.kind == DeleteAfter::Kind::kMessages) {
-    messages_max_ = after.messages - std::min<uint64_t>(after.messages, run_->counters().settled);
+    const uint64_t taken = run_->counters().settled + run_->memory().near_limit.dropped();
+    messages_max_ = after.messages - std::min<uint64_t>(after.messages, taken);
   }
   if (after.kind != DeleteAfter::Kind::kQueueLength) return StartTransfer(queue);
   if (run_->Supports(End::kSource, broker::kLinksCapability)) {
@@ -178,6 +179,7 @@ links::Transfer::Options ShovelLogic::TransferOptions() const {
   options.source.consumer = Consumer();
   options.source.prefetch = keys_.prefetch;
   options.source.delivery_limit = keys_.delivery_limit;
+  options.source.has_siblings = keys_.workers > 1;
   options.ack_mode = keys_.ack_mode;
   options.rate_limit = OwnRate();
   options.refused_queue = keys_.refused_queue;
@@ -214,6 +216,9 @@ std::unique_ptr<links::MessageSink> ShovelLogic::MakeSink(links::MessageSink::Ev
 
 void ShovelLogic::OnWake() {
   if (finish_at_ && run_->Now() >= *finish_at_) {
+    // The end of the shovel would lose such messages.
+    if (run_->memory().near_limit.last_copies() > 0)
+      return run_->WakeAt(run_->Now() + absl::Seconds(1));
     return transfer_->Drain([this] { run_->Finish(); });
   }
   if (keys_.source.exchange && !commands_->is_busy() &&

@@ -80,6 +80,20 @@ ParameterCheck CheckParameter(std::string_view vhost, std::string_view component
   return check;
 }
 
+ParameterCheck CheckNewParameter(std::string_view vhost, std::string_view component,
+                                 std::string_view name, const boost::json::value& value) {
+  ParameterCheck check = CheckParameter(vhost, component, name, value);
+  if (!check.ok() || component != kShovelComponent) return check;
+  ParameterReader reader(name, value);
+  const ShovelKeys keys = ReadShovel(&reader);
+  if (keys.workers > 1 && keys.delete_after_seconds) {
+    check.errors.emplace_back(
+        "Cannot specify 'workers' and 'src-delete-after-duration': the first worker that ends "
+        "would end the others, which may have messages that they cannot return");
+  }
+  return check;
+}
+
 absl::StatusOr<Parameter> ChangeKey(Parameter parameter, std::string_view key,
                                     boost::json::value value) {
   boost::json::value all = ParseStoredJson(parameter.value_json);

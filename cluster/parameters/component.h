@@ -29,6 +29,11 @@ bool IsComponent(std::string_view component);
 ParameterCheck CheckParameter(std::string_view vhost, std::string_view component,
                               std::string_view name, const boost::json::value& value);
 
+// The same for a value that a user sets. It also refuses values that earlier versions accepted,
+// which must stay valid in exports and backups.
+ParameterCheck CheckNewParameter(std::string_view vhost, std::string_view component,
+                                 std::string_view name, const boost::json::value& value);
+
 // Returns the parameter with another value for one key of its value, an object; null removes the
 // key. Returns INVALID_ARGUMENT if the result is not valid.
 absl::StatusOr<Parameter> ChangeKey(Parameter parameter, std::string_view key,

@@ -201,6 +201,7 @@ absl::StatusOr<ShovelKeys> ParseShovel(const Parameter& parameter) {
   if (!value.ok()) return absl::InvalidArgumentError("the definition is not JSON");
   ParameterReader reader(parameter.name, *value, UnknownKeys::kIgnored);
   ShovelKeys keys = ReadShovel(&reader);
+  if (keys.delete_after_seconds) keys.workers = 1;  // Earlier versions accepted more.
   const std::vector<std::string> errors = reader.Errors();
   if (errors.empty()) return keys;
   return absl::InvalidArgumentError(absl::StrJoin(errors, "\n"));

@@ -22,7 +22,7 @@ Parameter Shovel(const std::string& json) {
 }
 
 std::string ErrorsOf(const std::string& json) {
-  return CheckParameter("/", "shovel", "s", boost::json::parse(json)).ToText();
+  return CheckNewParameter("/", "shovel", "s", boost::json::parse(json)).ToText();
 }
 
 TEST(ShovelParameterTest, ReadsAllKeys) {
@@ -134,6 +134,10 @@ TEST(ShovelParameterTest, WorkersNeedAQueueThatTheyCanShare) {
   EXPECT_THAT(ErrorsOf(begin + R"("src-exchange": "x"})"), HasSubstr("src-exchange"));
   EXPECT_THAT(ErrorsOf(begin + R"("src-queue": "q", "src-delete-after": 5})"),
               HasSubstr("delete-after"));
+  const std::string timed = begin + R"("src-queue": "q", "src-delete-after-duration": 60})";
+  EXPECT_THAT(ErrorsOf(timed), HasSubstr("src-delete-after-duration"));
+  EXPECT_EQ(ParseShovel(Shovel(timed))->workers, 1);  // An earlier version may have stored it.
+  EXPECT_TRUE(ChangeKey(Shovel(timed), kPausedKey, true).ok());  // As a restore does.
 }
 
 TEST(ShovelParameterTest, KeysCanBeChangedAndRemoved) {

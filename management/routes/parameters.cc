@@ -75,7 +75,7 @@ HttpResponse GetParameter(const Context& context, const Request& request) {
 std::string WhyInvalid(const Context& context, const Request& request,
                        cluster::Parameter* parameter, const json::value& value) {
   cluster::ParameterCheck check =
-      cluster::CheckParameter(parameter->vhost, parameter->component, parameter->name, value);
+      cluster::CheckNewParameter(parameter->vhost, parameter->component, parameter->name, value);
   const absl::StatusOr<std::string> owner =
       operations::OwnerFor(context, *request.caller.principal);
   parameter->user = owner.value_or(broker::OwnerName(*request.caller.principal));

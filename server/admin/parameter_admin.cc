@@ -60,7 +60,7 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
     const absl::StatusOr<boost::json::value> value = ParseValue(request->value().text());
     if (!value.ok()) return ToGrpc(value.status());
     const cluster::ParameterCheck check =
-        cluster::CheckParameter(request->vhost(), request->component(), request->name(), *value);
+        cluster::CheckNewParameter(request->vhost(), request->component(), request->name(), *value);
     if (!check.ok()) {
       return {grpc::StatusCode::INVALID_ARGUMENT,
               absl::StrCat("Validation failed\n\n", check.ToText())};

@@ -437,6 +437,58 @@ class RabbitMqTest(ShovelTest):
         self.home.ctl("set_permissions", "link", ".*", ".*", ".*")
         self.assertEqual(self.bodies(self.home, "limited"), numbers(50))
 
+    def start_with_full_destination(self, name, limit, bodies, **keys):
+        """The shovel, its quorum queue in RabbitMQ, its destination and the policy that fills that have this name."""
+        client = self.rabbit.client()
+        self.addCleanup(client.ask, "queue.delete", {"queue": name})
+        client.ask("queue.declare", {"queue": name, "durable": True, "arguments": {
+            "x-queue-type": Value("S", "quorum"), "x-delivery-limit": Value("I", limit)}})
+        self.publish(self.rabbit, name, bodies)
+        self.home.ctl("set_policy", name, f"^{name}$", '{"max-length": 0, "overflow": "reject-publish"}')
+        self.addCleanup(self.home.ctl, "delete_shovel", name)
+        self.shovel(self.rabbit.uri, "amqp://", name, src_queue=name, dest_queue=name, src_delivery_limit=limit, **keys)
+
+    def pause(self, name):
+        self.home.ctl("pause_shovel", name)
+        self.await_status(name, state="paused")
+
+    def check_pauses(self, name, limit, pauses, **keys):
+        self.start_with_full_destination(name, limit, numbers(50), **keys)
+        source = self.rabbit.client()
+        for _ in range(pauses):
+            await_that(lambda: "is full" in str(self.home.rows("shovel_status", *STATUS)), "the shovel has messages")
+            self.pause(name)
+            await_that(lambda: self.length(source, name) == 50, "RabbitMQ has all messages again")
+            self.home.ctl("resume_shovel", name)
+        self.home.ctl("clear_policy", name)
+        home, arrived = self.home.client(), set()
+        await_that(lambda: arrived.update(frame.body for frame in home.take_all(name)) or arrived == set(numbers(50)),
+                   lambda: f"all messages have moved, not only {len(arrived)}")
+
+    def test_pauses_do_not_use_up_the_delivery_limit(self):
+        self.check_pauses("paused", limit=6, pauses=9)
+
+    def test_workers_do_not_pass_their_messages_on_when_they_stop(self):
+        self.check_pauses("workers", limit=4, pauses=6, workers=8)
+
+    def test_a_full_queue_does_not_stop_workers_at_their_first_message(self):
+        self.start_with_full_destination("first", 20, numbers(50), workers=2)
+        await_that(lambda: sum(row["pending"] for row in self.home.rows("shovel_status", *STATUS)) == 50,
+                   "the workers have all messages")
+
+    def test_a_pause_causes_no_delivery_that_the_source_would_drop(self):
+        self.start_with_full_destination("once", 1, [*numbers(2000), LAST])
+        self.await_status("once", pending="1000")
+        self.pause("once")
+        self.home.ctl("clear_policy", "once")
+        home = self.home.client()
+        for moved in (10, 100):  # The shovel now takes single messages, which have no return left.
+            self.home.ctl("resume_shovel", "once")
+            await_that(lambda moved=moved: self.length(home, "once") >= moved, "messages move")
+            self.pause("once")
+        self.home.ctl("resume_shovel", "once")
+        self.assertEqual(sorted(self.bodies(self.home, "once"), key=int), numbers(2000))
+
     def test_waits_while_rabbitmq_has_an_alarm(self):
         self.queue(self.home.default_client, "in")
         self.publish(self.home, "in", numbers(100))
