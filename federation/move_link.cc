@@ -330,9 +330,6 @@ void MoveLink::PreventExpiry() {
 
 void MoveLink::BeforeStop(base::Callback<void()> done) {
   const bool could_drop = run_->Now() < needs_successor_until_;
-  const bool is_near_limit =
-      transfer_ != nullptr && MoveStop::IsNearDeliveryLimit(*run_, transfer_->source());
-  if (!MustTakeRest() && !could_drop && !is_near_limit) return done();
   stop_.emplace(MoveStop::Link{.run = run_,
                                .data = &data_,
                                .source_queue = source_queue(),

@@ -17,6 +17,8 @@ constexpr absl::Duration kSuccessorWaitMax = absl::Minutes(5);
 // A run that waits for an even older one must return its messages before the next one subscribes,
 // which another node does after two seconds.
 constexpr absl::Duration kFollowerWaitMax = absl::Seconds(1);
+// The same holds for a run that waits for deliveries, because it has no lock yet.
+constexpr absl::Duration kDeliveryWaitMax = kFollowerWaitMax;
 // The link relies on a count of the source's messages for so long.
 constexpr absl::Duration kRestCountAgeMax = absl::Seconds(1);
 constexpr absl::Duration kLocalLookPause = absl::Seconds(1);
@@ -33,13 +35,12 @@ MoveStop::MoveStop(Link link, base::Callback<void()> done)
       done_(std::move(done)),
       look_pause_(kLookPauseMin) {}
 
-// Two returns are left for failures.
-bool MoveStop::IsNearDeliveryLimit(links::LinkRun& run, const links::SourceConsumer& source) {
-  const int64_t limit = source.is_warren() ? 0 : source.options().delivery_limit;
-  return limit > 0 && run.memory().most_returns >= limit - 2;
+void MoveStop::Begin(bool could_drop) {
+  awaits_deliveries_ = !could_drop && !MustTakeRest();
+  awaits_deliveries_ ? AwaitDeliveries() : BeginHandover(could_drop);
 }
 
-void MoveStop::Begin(bool could_drop) {
+void MoveStop::BeginHandover(bool could_drop) {
   const bool is_last = MustTakeRest() && link_.hold->is_last();
   keeps_taking_ = could_drop && is_last && !source().Polls();
   awaits_successor_ = MustTakeRest() ? !is_last || keeps_taking_ : could_drop;
@@ -52,7 +53,9 @@ void MoveStop::Begin(bool could_drop) {
 }
 
 void MoveStop::OnWake() {
-  if (done_ != nullptr) awaits_successor_ ? AwaitSuccessor() : TakeRest();
+  if (done_ == nullptr) return;
+  if (awaits_deliveries_) return AwaitDeliveries();
+  awaits_successor_ ? AwaitSuccessor() : TakeRest();
 }
 
 void MoveStop::OnMoved() {
@@ -70,6 +73,7 @@ bool MoveStop::OnSuccessor(links::Successor successor) {
                          !next->upstream.drains && !upstream.drains;
   const bool may_start = may_have_publishers_ && !link_.handover->IsLocking();
   can_be_followed_ = may_have_publishers_ && !next->upstream.is_paused && successor.has_node;
+  if (awaits_deliveries_) return false;
   if (awaits_successor_) {  // A second successor could overtake the first.
     const Handover& handover = *link_.handover;
     return may_start && handover.is_locked() && handover.has_looked() && !handover.HasSuccessor();
@@ -79,6 +83,7 @@ bool MoveStop::OnSuccessor(links::Successor successor) {
 
 std::string MoveStop::WhyLingering() const {
   if (done_ == nullptr) return "";
+  if (awaits_deliveries_) return "has not stopped yet, because messages may be on their way to it";
   if (awaits_successor_ && has_cancelled_ && MustNotReturn()) {
     return absl::StrCat(
         "has not stopped yet, because its last messages are near their delivery limit in "
@@ -107,6 +112,48 @@ std::string MoveStop::WhyLingering() const {
             "delete the queue there");
 }
 
+// ---- Waiting for deliveries ---------------------------------------------------------------------
+
+// Two returns are left for failures.
+bool MoveStop::IsNearDeliveryLimit() const {
+  const int64_t limit = source().options().delivery_limit;
+  return !run_->memory().near_limit.empty() ||
+         (source().CountsReturns() && run_->memory().most_returns >= limit - 2);
+}
+
+// Closing the connection would return these messages unseen, even those without a return left.
+bool MoveStop::ExpectsDeliveries() const {
+  return source().CountsReturns() && unwanted_at_ &&
+         run_->Now() < *unwanted_at_ + kDeliveryWaitMax &&
+         (source().is_changing() || (source().is_consuming() && !is_quiet_));
+}
+
+void MoveStop::LookForDeliveries() {
+  if (link_.source_commands->is_busy() || source().is_changing()) return;
+  link_.source_commands->FindQueue(
+      link_.source_queue, [this, taken = source().taken()](const auto& queue) {
+        // A consumer that waits in line gets none of the ready messages.
+        const bool has_more =
+            queue.ok() && queue->messages > 0 && !data().queue->config.single_active_consumer;
+        is_quiet_ = taken == source().taken() && !has_more;
+        if (is_quiet_) run_->WakeAt(run_->Now());
+      });
+}
+
+void MoveStop::AwaitDeliveries() {
+  if (source().CountsReturns()) link_.transfer->SetWanted(false);
+  // No successor can overtake a run without messages, so that one waits longer for a slow source.
+  const base::MonotonicTime now = run_->Now();
+  if (!unwanted_at_ || (source().IsIdle() && now < begun_at_ + kStallMax)) unwanted_at_ = now;
+  if (IsNearDeliveryLimit()) {
+    awaits_deliveries_ = false;
+    return BeginHandover(false);
+  }
+  if (!ExpectsDeliveries()) return std::exchange(done_, nullptr)();
+  LookForDeliveries();
+  run_->WakeAt(now + kLookPauseMin);
+}
+
 // ---- Waiting for the successor ------------------------------------------------------------------
 
 bool MoveStop::ExpectsSuccessor() const {
@@ -128,10 +175,11 @@ bool MoveStop::HoldsOnlyRefused() const {
 bool MoveStop::MustNotReturn() const {
   // This includes the copy of a message that an earlier attempt has lost.
   const bool holds_any = !run_->memory().near_limit.empty();
-  if (!returns_left_ || (!holds_any && HasMovedAllTaken())) return false;
+  if (!was_near_limit_ || (!holds_any && HasMovedAllTaken())) return false;
   if (run_->Now() < begun_at_ + kStallMax) return true;
   if (link_.has_lost_destination() || !holds_any) return false;
-  return *returns_left_ <= 0 || (may_have_publishers_ && !HoldsOnlyRefused());
+  return run_->memory().near_limit.last_copies() > 0 ||
+         (may_have_publishers_ && !HoldsOnlyRefused());
 }
 
 // The source would return the messages of this run behind those that the successor has.
@@ -155,19 +203,18 @@ void MoveStop::AwaitSuccessor() {
   if (is_overtaken_ || (has_cancelled_ && is_stuck && MustNotReturn()))
     link_.transfer->OnOvertaken();
   link_.transfer->SetWanted(!has_cancelled_ && (keeps_taking_ || link_.has_demand()));
-  if (IsNearDeliveryLimit(*run_, source())) {
-    const int64_t left = source().options().delivery_limit - run_->memory().most_returns;
-    returns_left_ = std::min(left, returns_left_.value_or(left));
-  }
+  if (has_cancelled_ && !unwanted_at_) unwanted_at_ = now;
+  was_near_limit_ = was_near_limit_ || IsNearDeliveryLimit();
   if (MustNotReturn() && handover.FollowsOldRun()) handover.Announce();  // It needs its turn.
   const bool is_stalled = now > moved_at_ + kStallMax || is_stuck;
-  const bool is_done = has_cancelled_ && !MustNotReturn() &&
+  const bool is_done = has_cancelled_ && !MustNotReturn() && !ExpectsDeliveries() &&
                        (HasMovedAllTaken() || !may_have_publishers_ || lacks_lock ||
                         link_.has_lost_destination() || is_stalled);
   if (is_done || (link_.hold != nullptr && link_.hold->is_last() && !keeps_taking_))
     return EndWaitForSuccessor();
   run_->WakeAt(now + look_pause_);
   look_pause_ = std::min(4 * look_pause_, kLookPauseMax);
+  if (ExpectsDeliveries()) return LookForDeliveries();
   if (!has_cancelled_ || handover.HasSuccessor()) LookForSuccessor();
 }
 

@@ -17,8 +17,11 @@
 
 namespace warren::federation {
 
-// A link that is paused, reversed, deleted or handed to another node goes through up to two phases:
+// A link that is paused, reversed, deleted or handed to another node goes through up to three
+// phases:
 //
+//   AwaitDeliveries  It waits for the messages that are on their way from a quorum queue, and ends
+//                    unless one of them is near its delivery limit.
 //   AwaitSuccessor   It goes on until the next run is ready, and forwards all that it has taken.
 //                    If only a delivery limit is near, it does the latter at once.
 //   TakeRest         RabbitMQ deletes an auto-delete queue with a hold that is its last consumer.
@@ -44,9 +47,6 @@ class MoveStop {
   };
   MoveStop(Link link, base::Callback<void()> done);
 
-  // Returns whether the source would soon drop the messages of the run if it returned them.
-  static bool IsNearDeliveryLimit(links::LinkRun& run, const links::SourceConsumer& source);
-
   // `could_drop`: the source could drop messages while no node runs the link.
   void Begin(bool could_drop);
   void OnWake();
@@ -58,6 +58,11 @@ class MoveStop {
   const QueueLinkData& data() const { return **link_.data; }
   const links::SourceConsumer& source() const { return link_.transfer->source(); }
   bool MustTakeRest() const { return link_.hold != nullptr && link_.hold->can_delete(); }
+  bool IsNearDeliveryLimit() const;
+  bool ExpectsDeliveries() const;
+  void LookForDeliveries();
+  void AwaitDeliveries();
+  void BeginHandover(bool could_drop);
   bool ExpectsSuccessor() const;
   bool HasMovedAllTaken() const;
   bool HoldsOnlyRefused() const;
@@ -78,13 +83,17 @@ class MoveStop {
   bool can_be_followed_ = true;       // Until the first OnSuccessor().
   bool may_have_publishers_ = false;  // At the source, during a migration that goes on.
 
+  bool awaits_deliveries_ = false;
+  std::optional<base::MonotonicTime> unwanted_at_;  // Since then, it wants no further messages.
+  bool is_quiet_ = false;  // No message has arrived during the latest look since then.
+
   bool awaits_successor_ = false;
   bool keeps_taking_ = false;  // From a busy auto-delete queue that has no other consumer.
   bool has_cancelled_ = false;
-  std::optional<int64_t> returns_left_;  // Set if a delivery limit is near.
-  bool is_overtaken_ = false;            // A successor has subscribed, even if it has ended since.
-  base::MonotonicTime moved_at_;         // Or when the link last had a good reason not to move.
-  absl::Duration look_pause_;            // It grows while no message moves.
+  bool was_near_limit_ = false;
+  bool is_overtaken_ = false;     // A successor has subscribed, even if it has ended since.
+  base::MonotonicTime moved_at_;  // Or when the link last had a good reason not to move.
+  absl::Duration look_pause_;     // It grows while no message moves.
 
   base::MonotonicTime expected_at_;  // When ExpectsSuccessor() was last true.
   base::MonotonicTime next_local_look_;

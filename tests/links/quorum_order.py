@@ -102,6 +102,25 @@ class RabbitMqTest(MoveTest):
         self.assertIn("remove the reason", self.links())
         self.assertEqual(self.api("GET", "queues/%2F/q")["messages"], 1)
 
+    def test_a_link_that_stops_waits_for_messages_on_their_way(self):
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=3)]})
+        self.fill(self.old, "q", [b"%d" % number for number in range(50)])
+        for _ in range(3):  # Uses up their returns.
+            with contextlib.closing(self.consume(self.old, "q", prefetch=50)) as client:
+                for _ in range(50):
+                    self.receive(client)
+        self.migrate("start", "--accept-differences")
+        self.await_links_of("q")
+        self.old.group.freeze()
+        try:
+            client = self.consume(self.new, "q")
+            time.sleep(2)  # The link subscribes.
+            self.new.ctl("pause_upstream", "warren-migration")
+            time.sleep(2)
+        finally:
+            self.old.group.thaw()
+        self.assertEqual([int(self.receive(client).body) for _ in range(50)], list(range(50)))
+
     def links(self):
         return str(self.new.rows("federation_status", "status", "error"))
 
