@@ -111,6 +111,7 @@ api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string
   row.set_failures(status.failures);
   row.set_rate(status.rate);
   if (status.lag) row.set_lag_seconds(absl::ToDoubleSeconds(*status.lag));
+  row.set_last_copies(status.last_copies);
   row.set_node(node);
   return row;
 }
@@ -254,12 +255,18 @@ void AddLingeringLinks(const Context& context, Report* report) {
     return;
   }
   for (const links::LinkStatus& status : *all) {
-    if (status.id.component != federation::kComponent || !links::IsLingering(status)) continue;
+    const bool lingers = links::IsLingering(status);
+    if (status.id.component != federation::kComponent || (!lingers && status.only_copies == 0))
+      continue;
+    const api::FederationLink link = ToLinkRow(status, "");
+    // The link of a tenant must not delay the maintenance of a node.
+    if (link.upstream() != cluster::kMigrationParameter) continue;
     api::CriticalQueue& row = *report->add_critical();
-    row.set_name(ToLinkRow(status, "").queue());
+    row.set_name(link.queue());
     row.set_vhost(status.id.vhost);
     row.set_type("link");
-    row.set_why(absl::StrCat("has a link on this node that ", status.last_error));
+    row.set_why(
+        absl::StrCat("has a link on this node", lingers ? " that " : ": ", status.last_error));
   }
 }
 

@@ -155,6 +155,8 @@ absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* finding
 
 // Such a link would not stop, and so could not be reversed.
 absl::Status RequireReversibleLinks(const Migration& migration) {
+  if (migration.is_started() && migration.direction() == Migration::Direction::kIn)
+    WARREN_RETURN_IF_ERROR(RequireNoLastCopies(migration));
   const OldCluster& old = migration.old();
   if (!migration.is_started() || migration.direction() != Migration::Direction::kIn ||
       old.is_warren())
@@ -188,6 +190,25 @@ absl::Status AwaitStoppingLinks(const Migration& migration) {
         &api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(), look));
     return pending;
   });
+}
+
+absl::Status RequireNoLastCopies(const Migration& migration) {
+  namespace api = admin::v1;
+  absl::Status result;
+  const auto look = [&](const api::FederationLink& link) {
+    if (link.last_copies() == 0 || link.upstream() != kMigrationName ||
+        !migration.scope().vhosts.contains(link.vhost()))
+      return;
+    result = absl::FailedPreconditionError(absl::StrCat(
+        "the link of ", Describe("queue", link.vhost(), link.queue()), " on ", link.node(), " has ",
+        link.last_copies(),
+        " messages that have reached their delivery limit in RabbitMQ. "
+        "Repeat this step when they have moved; federation_status shows what the link waits for"));
+  };
+  WARREN_RETURN_IF_ERROR(migration.call().node().Read(
+      &api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(), look));
+  WARREN_RETURN_IF_ERROR(result);
+  return migration.call().node().CheckLastReply(Node::Missing::kSilent, "links may have messages");
 }
 
 absl::Status AwaitAutoDeleteQueues(const Migration& migration) {

@@ -70,6 +70,7 @@ absl::StatusOr<std::string> DescribeConnections(const OldCluster& old) {
 absl::StatusOr<bool> IsEmpty(const Migration& migration) {
   const auto connections = [&] { return DescribeConnections(migration.old()); };
   WARREN_RETURN_IF_ERROR(migration.Await(connections));
+  WARREN_RETURN_IF_ERROR(RequireNoLastCopies(migration));
   WARREN_ASSIGN_OR_RETURN(std::string left, DescribeRemaining(migration, Zeros::kTrusted));
   if (!left.empty()) return false;
   std::this_thread::sleep_for(kStatisticsAgeMax);

@@ -143,6 +143,8 @@ absl::Status CompareLimits(const Migration& migration);
 absl::Status RecordCopiedLimits(const Migration& migration);
 // Waits for the links that empty such a queue before they stop.
 absl::Status AwaitStoppingLinks(const Migration& migration);
+// Refuses if a link has messages that it cannot return to RabbitMQ. They could end with the link.
+absl::Status RequireNoLastCopies(const Migration& migration);
 // Moves all messages to the old cluster. Requires: the direction is kBack.
 absl::Status ReturnMessages(const Migration& migration);
 // Defines the links of this cluster in the old one, unless they exist there.

@@ -121,6 +121,25 @@ class RabbitMqTest(MoveTest):
             self.old.group.thaw()
         self.assertEqual([int(self.receive(client).body) for _ in range(50)], list(range(50)))
 
+    def test_abort_refuses_while_a_link_cannot_return_its_messages(self):
+        self.api("POST", "definitions", {"queues": [queue("q", "quorum", delivery_limit=1)]})
+        self.fill(self.old, "q", [b"%d" % number for number in range(200)])
+        with contextlib.closing(self.consume(self.old, "q", prefetch=200)) as client:  # Uses up their returns.
+            for _ in range(200):
+                self.receive(client)
+        self.new.ctl("set_policy", "short", "^q$", '{"max-length": 50, "overflow": "reject-publish"}')
+        self.migrate("start", "--accept-differences")
+        with contextlib.closing(self.consume(self.new, "q", prefetch=1)):
+            await_that(lambda: "is full" in self.links(), self.links)
+        self.new.default_client.close()
+        self.await_clients_gone()
+        self.assertIn("have reached their delivery limit", self.migrate("abort", code=69).stderr)
+
+        self.old.ctl("close_all_connections", "test")
+        await_that(lambda: "only this node has copies" in self.links(), self.links)
+        client = self.consume(self.new, "q")
+        self.assertEqual([int(self.receive(client).body) for _ in range(200)], list(range(200)))
+
     def links(self):
         return str(self.new.rows("federation_status", "status", "error"))
 
