@@ -84,9 +84,10 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     const auto* const exchange = std::get_if<cluster::DeclareExchange>(&step);
     bool is_wanted = !choice.vhost || (vhost != nullptr && *vhost == *choice.vhost);
     if (choice.is_of_queues_only) {
-      is_wanted = exchange != nullptr
-                      ? exchanges.contains({exchange->vhost, exchange->name})
-                      : std::holds_alternative<cluster::PutVhost>(step) && vhosts.contains(*vhost);
+      const bool is_of_vhost = std::holds_alternative<cluster::PutVhost>(step) ||
+                               std::holds_alternative<cluster::SetVhostLimits>(step);
+      is_wanted = exchange != nullptr ? exchanges.contains({exchange->vhost, exchange->name})
+                                      : is_of_vhost && vhosts.contains(*vhost);
     }
     if (!is_wanted || QueueBindingIn(step) != nullptr ||
         std::holds_alternative<cluster::DeclareQueue>(step)) {

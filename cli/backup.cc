@@ -1,6 +1,7 @@
 #include "cli/backup.h"
 
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -314,8 +315,11 @@ absl::Status RunRestore(Call& call) {
     return absl::InvalidArgumentError("restore requires the argument <target>");
   WARREN_ASSIGN_OR_RETURN(const backup::Archive archive, OpenTarget(call));
   RestoreCall node(&call.node());
-  backup::Restore restore(&archive, std::move(options),
-                          [&node](const auto& step) { return node.Execute(step); });
+  std::function<void()> warn = [] {};  // Before each step, because the restore may be interrupted.
+  backup::Restore restore(&archive, std::move(options), [&](const auto& step) {
+    warn();
+    return node.Execute(step);
+  });
   WARREN_RETURN_IF_ERROR(restore.Plan());
   Output& output = call.output();
   PrintPlan(output, restore);
@@ -326,9 +330,11 @@ absl::Status RunRestore(Call& call) {
     output.Remark("after an interruption, repeat the command with --time " + restore.time());
     output.Flush();
     node.set_time(restore.time());
-    const size_t printed = restore.warnings().size();
+    warn = [&restore, printed = restore.warnings().size()]() mutable {
+      while (printed < restore.warnings().size()) WarnNow(restore.warnings()[printed++]);
+    };
     const absl::Status executed = restore.Execute();
-    for (size_t i = printed; i < restore.warnings().size(); ++i) WarnNow(restore.warnings()[i]);
+    warn();
     if (!executed.ok())
       WarnNow(
           "publishers get no confirms for unfinished queues; repeat the restore, or --abort it");

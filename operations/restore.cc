@@ -23,6 +23,7 @@
 #include "broker/streams/formats.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/limits.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/batch_publisher.h"
 #include "operations/holding_queues.h"
@@ -146,6 +147,8 @@ class Restoring {
     WARREN_ASSIGN_OR_RETURN(cluster::Command command, cluster::DecodeCommand(step_.definitions()));
     auto* const all = std::get_if<cluster::Batch>(&command);
     if (all == nullptr) return absl::InvalidArgumentError("they are not a batch");
+    if (broker_.topology()->settings().protocol < replication::kProtocolTenants)
+      LeaveOutQuotas(&all->steps);
     RestoreAdditions additions;
     context_.LookAtState([&](const cluster::State& state) {
       additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(), step_.scope());
@@ -157,6 +160,17 @@ class Restoring {
     for (const std::string& warning : additions.warnings) reply_.add_warnings(warning);
     if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
     return Add(std::move(additions.steps));
+  }
+
+  void LeaveOutQuotas(std::vector<cluster::Step>* steps) {
+    for (cluster::Step& step : *steps) {
+      auto* const put = std::get_if<cluster::SetVhostLimits>(&step);
+      if (put == nullptr || put->limits == cluster::WithoutQuotas(put->limits)) continue;
+      put->limits = cluster::WithoutQuotas(put->limits);
+      reply_.add_warnings(absl::StrCat("vhost '", put->vhost,
+                                       "' has not got the quotas of the backup; set them with "
+                                       "set_vhost_limits when all nodes are upgraded"));
+    }
   }
 
   // Takes the bindings of their queues out of `steps`.

@@ -151,6 +151,19 @@ class OlderProceduresTest(unittest.TestCase):
         await_that(lambda: a.attempt("check_running").returncode == 0, "a serves clients", every=0.2)
         self.check(a)
 
+    def test_the_restore_of_one_queue_brings_the_limits_of_its_vhost_or_names_them(self):
+        old, new = self.enterContext(Node("old")), self.enterContext(Node("new"))
+        older = self.enterContext(Node("older", {"warren.cluster.protocol_max": 9}, peers=True))
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        old.ctl("add_vhost", "tenant")
+        old.ctl("set_permissions", "-p", "tenant", old.login[0], ".*", ".*", ".*")
+        declare(old.client(vhost="tenant"), "s")
+        old.ctl("set_vhost_limits", "-p", "tenant", '{"max-stored-bytes": 7000000}')
+        old.ctl("backup", backup)
+        new.ctl("restore", backup, "--vhost", "tenant", "--queue", "s")
+        self.assertIn("7000000", str(new.rows("list_vhost_limits", "-p", "tenant")))
+        self.assertIn("has not got the quotas", older.attempt("restore", backup).stderr)
+
     def test_a_restore_ignores_the_quota_which_then_holds(self):
         old, new = (self.enterContext(Node(name, management=True, streams=True)) for name in ("old", "new"))
         backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
