@@ -35,13 +35,13 @@ struct LinkCounters {
   uint64_t skipped = 0;    // Messages of a source stream that it could not deliver.
 };
 
-// What an attempt to run a link leaves to the next one on this node. It also survives a pause,
+// The state that a link keeps between its attempts on this node. This state also survives a pause,
 // and a change of the definition that keeps the source.
 struct LinkMemory {
   bool has_failed = false;      // And the destination has accepted no message since.
   int64_t most_returns = 0;     // Of a message in the latest attempt that has taken one.
   std::string queue;            // The source queue of that attempt.
-  uint32_t delivery_limit = 0;  // That it has assumed.
+  uint32_t delivery_limit = 0;  // As assumed by that attempt.
   NearLimit near_limit;
   std::string last_gap;  // Describes the latest messages that a source stream has skipped.
 };

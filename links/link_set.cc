@@ -10,9 +10,11 @@
 namespace warren::links {
 namespace {
 
-// The URIs include the credentials: only a user who can read the source may get its messages.
-bool IsSameBroker(const Endpoint& a, const Endpoint& b) {
-  return a.uris.hash() == b.uris.hash() && a.vhost == b.vhost;
+// Only a user who can read the old source may get its messages, and the URIs include the
+// credentials. The link of a migration has no user, and moves them to the queue of the same name.
+bool MayInherit(const LinkSpec& next, const Endpoint& old_source) {
+  if (!next.destination.moves_to.empty() && next.source.user.empty()) return true;
+  return next.source.uris.hash() == old_source.uris.hash() && next.source.vhost == old_source.vhost;
 }
 
 }  // namespace
@@ -165,7 +167,7 @@ void LinkSet::Keep(LinkId link, Legacy legacy) {
   const bool has_only_copies = memory.near_limit.dropped() > 0;
   if (has_only_copies && Find(link) == nullptr) link.worker = 0;  // It may have fewer workers now.
   const LinkSpec* const next = Find(link);
-  if (next == nullptr || !IsSameBroker(next->source, legacy.source)) {
+  if (next == nullptr || !MayInherit(*next, legacy.source)) {
     return memory.near_limit.Discard(
         platform_.log.With(
             {{"component", link.component}, {"vhost", link.vhost}, {"link", link.name}}),

@@ -413,9 +413,20 @@ TEST_F(PausedTransferTest, AHigherLimitEndsTheWaitForACopy) {
   EXPECT_EQ(DrainDestination(), "abcd");
 }
 
+TEST_F(PausedTransferTest, AMigrationKeepsItsCopiesWithNewCredentials) {
+  spec_.destination.moves_to = "out";
+  PauseWithLastCopies();
+  spec_.source.uris = {base::Secret("amqp://source"), base::Secret("amqp://admin:new@source")};
+  SetPaused(false);
+  EXPECT_EQ(log_.CountOf(base::LogLevel::kError), 0);
+  EXPECT_EQ(DrainDestination(), "abcd");
+}
+
 TEST_F(PausedTransferTest, AnotherUserOfTheSourceGetsNoCopies) {
   PauseWithLastCopies();
   spec_.source.uris = {base::Secret("amqp://source"), base::Secret("amqp://mallory@source")};
+  spec_.source.user = "mallory";
+  spec_.destination.moves_to = "out";  // As if the link belonged to a migration.
   SetPaused(false);
   EXPECT_EQ(DrainDestination(), "a");
   EXPECT_EQ(log_.CountOf(base::LogLevel::kError), 1);
