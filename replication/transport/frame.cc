@@ -13,6 +13,8 @@ namespace {
 
 // Above this size, sharing a piece of a message costs less than copying it.
 constexpr size_t kSharedBytesMin = 1024;
+// A received message shares its frame only if that is at most this many times as large.
+constexpr size_t kSharedFrameFactorMax = 8;
 
 // Returns the size of the copied part: version, lengths and small pieces.
 size_t CopiedBytes(std::span<const base::BytesChain> messages) {
@@ -79,7 +81,9 @@ absl::Status DecodeFrame(const base::Bytes& frame, size_t message_bytes_max,
           " messages, or a message of more than ", message_bytes_max, " bytes"));
     }
     const auto offset = static_cast<size_t>(message->data() - frame.data());
-    messages->push_back(frame.Slice(offset, message->size()));
+    const bool shares = frame.size() <= kSharedFrameFactorMax * message->size();
+    messages->push_back(shares ? frame.Slice(offset, message->size())
+                               : base::Bytes::Copy(*message));
   }
   return absl::OkStatus();
 }

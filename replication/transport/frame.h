@@ -28,9 +28,10 @@ base::BytesChain EncodeFrame(std::span<const base::BytesChain> messages);
 // Returns the maximum difference between the size of a frame and of its messages.
 size_t FrameOverheadMax(size_t messages);
 
-// Replaces `messages` by the messages of the frame, which are slices of it. Returns
-// INVALID_ARGUMENT if the frame is invalid or contains a message above the limit, and UNIMPLEMENTED
-// for another version.
+// Replaces `messages` by the messages of the frame. Those that are a small part of it are copied:
+// caches and queues count a message by its own size, but a slice would keep the whole frame.
+// Returns INVALID_ARGUMENT if the frame is invalid or contains a message above the limit, and
+// UNIMPLEMENTED for another version.
 absl::Status DecodeFrame(const base::Bytes& frame, size_t message_bytes_max,
                          std::vector<base::Bytes>* messages);
 

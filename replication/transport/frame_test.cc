@@ -73,6 +73,16 @@ TEST(FrameTest, MessagesShareTheFramesMemory) {
   EXPECT_EQ(messages[1].data(), frame.data() + 6);
 }
 
+TEST(FrameTest, SmallMessageDoesNotKeepALargeFrame) {
+  const std::vector<base::BytesChain> sent = {Message("one"), Message(std::string(300, 'x'))};
+  const base::Bytes frame = EncodeFrame(sent).Flatten();
+  std::vector<base::Bytes> messages;
+  WARREN_ASSERT_OK(DecodeFrame(frame, kMessageMax, &messages));
+  EXPECT_EQ(messages[0], "one");
+  EXPECT_NE(messages[0].data(), frame.data() + 2);
+  EXPECT_EQ(messages[1].data(), frame.data() + 7);
+}
+
 TEST(FrameTest, DamageIsAnError) {
   EXPECT_EQ(CodeOf("\x01\x01x"), absl::StatusCode::kOk);
   EXPECT_EQ(CodeOf(""), absl::StatusCode::kInvalidArgument);

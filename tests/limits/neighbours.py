@@ -6,6 +6,7 @@ import socket
 import struct
 import unittest
 
+from tests.harness.amqp import wire
 from tests.harness.amqp.wire import Value
 from tests.harness.stream_app import StreamApp
 from tests.harness.waiting import TIMEOUT, await_that
@@ -55,6 +56,24 @@ class FrozenTargetTest(unittest.TestCase):
         self.reject_behind_a_frozen_target(worker)
         worker.ask("queue.delete", {"queue": "work"})
         await_that(lambda: self.client.take_all("failed"), "the letter arrives")
+
+
+class SharedFramesTest(unittest.TestCase):
+    def test_small_messages_do_not_keep_the_large_ones_that_came_with_them(self):
+        nodes = self.enterContext(Cluster("ab", settings={"shards": 1}))
+        home, client, rounds, large = nodes["a"], nodes["b"].client(), 2500, bytes(200_000)
+        for name, arguments in (("kept", {}), ("dropped", {"x-max-length": Value("l", 1)})):
+            home.client().ask("queue.declare", {"queue": name, "arguments": arguments})
+        client.ask("confirm.select", {})
+        pair = b"".join(wire.method_frame(1, "basic.publish", {"routing-key": name})
+                        + wire.content_frames(1, {}, body, client.connection.frame_max)
+                        for name, body in (("dropped", large), ("kept", b"small")))
+        before = home.group.resident_bytes()
+        for number in range(1, rounds + 1):
+            client.connection.send(pair)
+            while client.next(TIMEOUT).fields["delivery-tag"] != 2 * number:
+                pass
+        self.assertLess(home.group.resident_bytes() - before, rounds * len(large) // 5)
 
 
 class NeighboursTest(unittest.TestCase):
