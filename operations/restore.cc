@@ -370,8 +370,15 @@ class Restoring {
         return state.starts_with(static_cast<char>(broker::streams::kThirdVersion));
       return queue::UsesLaterFormats(state);
     };
-    if (std::ranges::any_of(call.pieces, is_later) &&
-        broker_.topology()->settings().protocol < replication::kProtocolMirroredQueues)
+    const auto has_balance = [this](const standby::RoundPiece& each) {
+      return !reply_.is_stream() &&
+             each.piece.state.starts_with(static_cast<char>(queue::kImageVersionWithBalance));
+    };
+    const uint32_t protocol = broker_.topology()->settings().protocol;
+    if ((protocol < replication::kProtocolMirroredQueues &&
+         std::ranges::any_of(call.pieces, is_later)) ||
+        (protocol < replication::kProtocolBalances &&
+         std::ranges::any_of(call.pieces, has_balance)))
       return absl::FailedPreconditionError(
           "its backup is of a later version; first upgrade all nodes of the cluster");
     return absl::OkStatus();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "queue/balance.h"
 #include "queue/config.h"
 #include "queue/types.h"
 
@@ -51,6 +52,9 @@ struct NewMessage {
   Span delay = 0;     // Header x-delay: time until the message becomes available.
   uint32_t size = 0;  // Size of the body in bytes, used for limits and counts.
   bool persistent = false;
+  // It has died in a queue. Only the balance tells. Requires: no delay, no `death`, and protocol
+  // version 11.
+  bool is_dead_letter = false;
   // If set, this is a dead letter of this queue that the host cannot publish yet. The queue keeps
   // it until it is confirmed, whatever its strategy and limits are. Requires: no delay, and
   // protocol version 10.
@@ -171,6 +175,8 @@ enum class Verdict : uint8_t {
   // Like kFailWithCredit, but only messages that become ready bring credit. For a consumer that
   // ends: it must not get a new message in place of a dead one.
   kFailAtEnd,
+  // Like kSettle, for a message whose client does not acknowledge. Requires protocol version 11.
+  kSent,
 };
 // The outcome of messages that a consumer holds. Keys that it does not hold are ignored: it may
 // have lost them in the meantime.
@@ -188,10 +194,13 @@ struct Settle {
   friend bool operator==(const Settle&, const Settle&) = default;
 };
 
-// Results of kAtLeastOnce dead letters. Sent by the leader's host, not by a session.
+// Results of dead letters. Sent by the leader's host, not by a session.
 struct ConfirmDeadLetters {
   std::vector<KeyRange> confirmed;
   std::vector<KeyRange> refused;  // Retried with increasing delays.
+  // Of the letters that were not kept, and of all letters unless the queue's configuration is
+  // kAtLeastOnce. Requires protocol version 11.
+  Fates fates = {};
   friend bool operator==(const ConfirmDeadLetters&, const ConfirmDeadLetters&) = default;
 };
 // Hands out all unconfirmed dead letters again. A new leader's host sends this, because it does not

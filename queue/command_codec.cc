@@ -118,6 +118,17 @@ template <typename Io>
 void Fields(Io& io, For<Io, ConfirmDeadLetters>& command) {
   Ranges(io, command.confirmed);
   Ranges(io, command.refused);
+  // The fates are absent unless there are some.
+  if constexpr (Io::kReads) {
+    command.fates = {};
+    if (io.remaining() < command.fates.values.size()) return;
+  } else if (command.fates == Fates()) {
+    return;
+  }
+  for (auto& number : command.fates.values) io.Bounded(number);
+  if constexpr (Io::kReads) {
+    if (command.fates == Fates()) io.Fail("followed by other bytes");
+  }
 }
 
 void Fields(Writer& out, const CancelDelayed& command) {

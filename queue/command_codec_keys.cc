@@ -13,7 +13,7 @@ constexpr uint8_t kVerdictBits = 0x03;
 constexpr uint8_t kOtherConsumer = 0x04;
 constexpr uint8_t kHasNotBefore = 0x08;
 // Together with the verdict kReturn: the verdict is kUndelivered. With kFail and kHasCredit, it is
-// kFailAtEnd.
+// kFailAtEnd. With kSettle, it is kSent.
 constexpr uint8_t kIsUndelivered = 0x10;
 constexpr uint8_t kHasCredit = 0x20;  // Together with the verdict kReturn or kFail.
 constexpr uint8_t kSettlementBits = 0x3f;
@@ -21,17 +21,18 @@ constexpr uint8_t kSettlementBits = 0x3f;
 static_assert(static_cast<uint8_t>(Verdict::kDeadLetter) == kVerdictBits);
 
 // By verdict.
-constexpr std::array<uint8_t, 8> kBitsOfVerdicts = {0,
+constexpr std::array<uint8_t, 9> kBitsOfVerdicts = {0,
                                                     1,
                                                     2,
                                                     3,
                                                     1 | kIsUndelivered,
                                                     1 | kHasCredit,
                                                     2 | kHasCredit,
-                                                    2 | kHasCredit | kIsUndelivered};
+                                                    2 | kHasCredit | kIsUndelivered,
+                                                    0 | kIsUndelivered};
 
 uint8_t BitsOf(Verdict verdict) {
-  WARREN_CHECK(verdict <= Verdict::kFailAtEnd);
+  WARREN_CHECK(verdict <= Verdict::kSent);
   return kBitsOfVerdicts[static_cast<size_t>(verdict)];
 }
 

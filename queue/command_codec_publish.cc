@@ -9,13 +9,16 @@ namespace {
 // sequences, which are consecutive. Each run begins with these flags.
 constexpr uint8_t kHasPriority = 0x01;
 constexpr uint8_t kHasTtl = 0x02;
-constexpr uint8_t kHasDelay = 0x04;  // A delay of 0 is followed by NewMessage::death.
+constexpr uint8_t kHasDelay = 0x04;  // A delay of 0 is followed by a Mark.
 constexpr uint8_t kPersistent = 0x08;
 constexpr uint8_t kHasProducer = 0x10;
 // The same producer as in the previous message, with a higher sequence.
 constexpr uint8_t kSameProducer = 0x20;
 constexpr uint8_t kHasDeduplicationId = 0x40;
 constexpr uint8_t kRepeated = 0x80;
+
+// NewMessage::death, or else NewMessage::is_dead_letter.
+enum class Mark : uint8_t { kDeadLetter = static_cast<uint8_t>(DeathReason::kDeliveryLimit) + 1 };
 
 // True if `b` can follow `a` in the same run.
 bool IsNextInRun(const ProducerStamp& a, const ProducerStamp& b) {
@@ -24,7 +27,8 @@ bool IsNextInRun(const ProducerStamp& a, const ProducerStamp& b) {
 }
 bool IsNextInRun(const NewMessage& a, const NewMessage& b) {
   if (a.size != b.size || a.persistent != b.persistent || a.delay != b.delay ||
-      a.priority != b.priority || a.ttl != b.ttl || a.death != b.death) {
+      a.priority != b.priority || a.ttl != b.ttl || a.death != b.death ||
+      a.is_dead_letter != b.is_dead_letter) {
     return false;
   }
   if (!a.deduplication_id.empty() || !b.deduplication_id.empty()) return false;
@@ -47,7 +51,7 @@ uint8_t FlagsOf(const NewMessage* before, const NewMessage& message, size_t run)
   uint8_t flags = 0;
   if (message.priority) flags |= kHasPriority;
   if (message.ttl) flags |= kHasTtl;
-  if (message.delay != 0 || message.death) flags |= kHasDelay;
+  if (message.delay != 0 || message.death || message.is_dead_letter) flags |= kHasDelay;
   if (message.persistent) flags |= kPersistent;
   if (message.producer) flags |= IsFurtherOn(before, message) ? kSameProducer : kHasProducer;
   if (!message.deduplication_id.empty()) flags |= kHasDeduplicationId;
@@ -63,7 +67,8 @@ void WriteRun(Writer& out, const NewMessage* before, const NewMessage& first, si
   if (first.ttl) out.Bounded(*first.ttl);
   if ((flags & kHasDelay) != 0) {
     out.Bounded(first.delay);
-    if (first.delay == 0) out.Choice(*first.death, DeathReason::kDeliveryLimit);
+    const Mark mark = first.death ? static_cast<Mark>(*first.death) : Mark::kDeadLetter;
+    if (first.delay == 0) out.Choice(mark, Mark::kDeadLetter);
   }
   out.Number32(first.size);
   if ((flags & kSameProducer) != 0) {
@@ -118,9 +123,15 @@ void ReadFirst(Parser& in, uint8_t flags, const NewMessage* before, NewMessage& 
   if ((flags & kHasTtl) != 0) message.ttl = in.Bounded();
   message.delay = 0;
   message.death.reset();
+  message.is_dead_letter = false;
   if ((flags & kHasDelay) != 0) {
     message.delay = in.Bounded();
-    if (message.delay == 0) in.Choice(message.death.emplace(), DeathReason::kDeliveryLimit);
+    if (message.delay == 0) {
+      Mark mark = Mark::kDeadLetter;
+      in.Choice(mark, Mark::kDeadLetter);
+      message.is_dead_letter = mark == Mark::kDeadLetter;
+      if (!message.is_dead_letter) message.death = static_cast<DeathReason>(mark);
+    }
   }
   message.persistent = (flags & kPersistent) != 0;
   in.Number32(message.size);
@@ -139,6 +150,7 @@ void Continue(const NewMessage& before, NewMessage& message) {
   message.delay = before.delay;
   message.size = before.size;
   message.persistent = before.persistent;
+  message.is_dead_letter = before.is_dead_letter;
   message.death = before.death;
   message.producer = before.producer;
   if (message.producer) ++message.producer->sequence;

@@ -147,8 +147,13 @@ TEST(QueueCommandCodecTest, EveryTruncationAndEveryAdditionIsRefused) {
   base::Rng rng(4);
   for (size_t alternative = 0; alternative < kCommandAlternatives; ++alternative) {
     for (int round = 0; round < 20; ++round) {
-      const std::string bytes = Encoded(AnyCommand(rng, alternative));
+      Command command = AnyCommand(rng, alternative);
+      const std::string bytes = Encoded(command);
+      // Without all of its fates, the command has the form of earlier versions.
+      if (auto* const confirm = std::get_if<ConfirmDeadLetters>(&command)) confirm->fates = {};
+      const size_t size_without_fates = Encoded(command).size();
       for (size_t size = 0; size < bytes.size(); ++size) {
+        if (size == size_without_fates) continue;
         ASSERT_THAT(DecodeCommand(bytes.substr(0, size)),
                     StatusIs(absl::StatusCode::kInvalidArgument))
             << size << " bytes of " << bytes.size() << " of alternative " << alternative;
@@ -227,7 +232,7 @@ TEST(QueueCommandCodecTest, NonCanonicalSettlementIsRefused) {
   EXPECT_THAT(DecodeCommand(head + "\x04\x01\x02" + Zeros(1)), IsOk());
   EXPECT_THAT(DecodeCommand(head + "\x40\x02" + Zeros(1)), Refused("unknown flag"));
   EXPECT_THAT(DecodeCommand(head + "\x20\x02" + Zeros(1)), Refused("invalid verdict"));
-  EXPECT_THAT(DecodeCommand(head + "\x10\x02" + Zeros(1)), Refused("invalid verdict"));
+  EXPECT_THAT(DecodeCommand(head + "\x13\x02" + Zeros(1)), Refused("invalid verdict"));
   EXPECT_THAT(DecodeCommand(head + "\x04" + Zeros(1) + "\x02" + Zeros(1)),
               Refused("a consumer is repeated"));
   EXPECT_THAT(DecodeCommand(head + "\x08\x02" + Zeros(2)), Refused("invalid time"));

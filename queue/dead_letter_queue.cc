@@ -38,10 +38,9 @@ std::vector<uint64_t> DeadLetterQueue::OutIn(KeyRange keys) const {
   return found;
 }
 
-void DeadLetterQueue::Confirm(KeyRange keys, std::vector<OrderKey>& gone) {
+void DeadLetterQueue::Confirm(KeyRange keys, std::vector<Letter>& gone) {
   for (const uint64_t number : OutIn(keys)) {
-    const OrderKey key = letters_.at(number).key;
-    gone.push_back(key);
+    const OrderKey key = gone.emplace_back(letters_.at(number)).key;
     out_.erase(number);
     numbers_.erase(key);
     letters_.erase(number);

@@ -42,9 +42,9 @@ class DeadLetterQueue {
   // Returns the letters that are out, in the order of their numbers.
   std::vector<Letter> Out() const;
 
-  // Both functions ignore keys that are not out. Confirm() removes the letters and appends their
-  // keys to `gone`. Refuse() schedules a retry with a delay that grows with each refusal.
-  void Confirm(KeyRange keys, std::vector<OrderKey>& gone);
+  // Both functions ignore keys that are not out. Confirm() removes the letters and appends
+  // them to `gone`. Refuse() schedules a retry with a delay that grows with each refusal.
+  void Confirm(KeyRange keys, std::vector<Letter>& gone);
   void Refuse(KeyRange keys, Time now, const QueueConfig& config);
   // Puts at most `letters_max` letters whose retry is due back into the line.
   void Requeue(Time now, size_t letters_max);

@@ -42,9 +42,9 @@ TEST(DeadLetterQueueTest, LettersAreHandedOutInOrder) {
 TEST(DeadLetterQueueTest, WindowLimitsUnconfirmedLetters) {
   DeadLetterQueue letters = WithLetters({1, 2, 3, 4});
   EXPECT_THAT(HandOut(letters, 2), ElementsAre(1, 2));
-  std::vector<OrderKey> gone;
+  std::vector<DeadLetterQueue::Letter> gone;
   letters.Confirm(One(1), gone);
-  EXPECT_THAT(gone, ElementsAre(OrderKey(1)));
+  EXPECT_THAT(gone, ElementsAre(::testing::Field(&DeadLetterQueue::Letter::key, OrderKey(1))));
   EXPECT_THAT(HandOut(letters, 2), ElementsAre(3));
   EXPECT_THAT(Out(letters), ElementsAre(2, 3));
 }
@@ -52,7 +52,7 @@ TEST(DeadLetterQueueTest, WindowLimitsUnconfirmedLetters) {
 TEST(DeadLetterQueueTest, ResultsForLettersThatAreNotOutAreIgnored) {
   DeadLetterQueue letters = WithLetters({1, 2});
   HandOut(letters, 1);
-  std::vector<OrderKey> gone;
+  std::vector<DeadLetterQueue::Letter> gone;
   letters.Confirm({OrderKey(2), OrderKey(99)}, gone);
   EXPECT_THAT(gone, IsEmpty());
   letters.Refuse(One(2), Time(10), QueueConfig());

@@ -12,9 +12,11 @@ void Effects::Clear() {
   delivered.clear();
   gets.clear();
   dead_letters.clear();
+  discarded.clear();
   departures = {};
   cancelled_delayed = 0;
   remove = RemoveResult::kNotAsked;
+  deleted = 0;
   queue_expired = false;
 }
 

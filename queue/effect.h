@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "queue/balance.h"
 #include "queue/types.h"
 
 namespace warren::queue {
@@ -133,6 +134,13 @@ struct DeadLetter {
   friend bool operator==(const DeadLetter&, const DeadLetter&) = default;
 };
 
+// A message that has died without a dead-letter exchange, or that was refused.
+struct Discard {
+  Position position;
+  Departure why = Departure::kRejected;
+  friend bool operator==(const Discard&, const Discard&) = default;
+};
+
 // Numbers of messages that were settled, dead-lettered, dropped or refused, by reason. For metrics.
 struct RemovalCounts {
   uint64_t settled = 0;
@@ -158,9 +166,11 @@ struct Effects {
   std::vector<DeliveredRange> delivered;
   std::vector<GetResult> gets;
   std::vector<DeadLetter> dead_letters;
+  std::vector<Discard> discarded;
   RemovalCounts departures;
   uint64_t cancelled_delayed = 0;
   RemoveResult remove = RemoveResult::kNotAsked;
+  uint64_t deleted = 0;  // With kRemoved: the messages in any state.
   // The queue was unused for QueueConfig::expires; the catalog may delete it.
   bool queue_expired = false;
 

@@ -272,6 +272,8 @@ void QueueState::CheckInvariants() const {
   if (planted_bug_ == PlantedBug::kNone) {
     WARREN_CHECK(keys.size() == in_states);
     WARREN_CHECK(keys.size() == messages_.live());
+    WARREN_CHECK(version_ < kImageVersionWithBalance ||
+                 balance_.in.Sum() == balance_.out.Sum() + CountPresent());
   }
   WARREN_CHECK(delayed_.size() == delayed_messages_->live());
   for (const ReadySet::Level& level : ready_.levels()) {

@@ -11,6 +11,7 @@ namespace warren::queue {
 namespace {
 
 static_assert(kQueueImageVersion == Machine::kVersionMax);
+static_assert(kImageVersionWithBalance == Machine::kBalanceVersion);
 
 // A 64-bit hash that processes eight bytes at a time.
 uint64_t Hash(std::string_view bytes) {
@@ -116,6 +117,9 @@ const QueueConfig& Machine::config() const { return state_->config(); }
 uint32_t Machine::version() const { return state_->version(); }
 
 Counts Machine::GetCounts() const { return state_->GetCounts(); }
+const Balance* Machine::GetBalance() const {
+  return version() < kBalanceVersion ? nullptr : &state_->balance();
+}
 std::vector<ConsumerView> Machine::ListConsumers() const { return state_->ListConsumers(); }
 std::vector<SessionView> Machine::ListSessions() const { return state_->ListSessions(); }
 std::vector<ConsumerView> Machine::ListConsumers(SessionId session) const {

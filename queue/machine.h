@@ -48,8 +48,9 @@ class Machine {
  public:
   // The newest behaviour version that this program supports. A machine starts with version 1 and
   // changes with Upgrade commands, up to this version. Version 2 differs in the expiry of the queue
-  // and in low priorities.
-  static constexpr uint32_t kVersionMax = 2;
+  // and in low priorities. Version 3 has a balance.
+  static constexpr uint32_t kVersionMax = 3;
+  static constexpr uint32_t kBalanceVersion = 3;
 
   // Requires: config.Validate().ok().
   explicit Machine(const QueueConfig& config, PlantedBug planted_bug = PlantedBug::kNone);
@@ -110,6 +111,7 @@ class Machine {
 
   // Read-only queries; see queue/inspection.h.
   Counts GetCounts() const;
+  const Balance* GetBalance() const;  // Null before kBalanceVersion. Valid until the next change.
   std::vector<ConsumerView> ListConsumers() const;
   std::vector<SessionView> ListSessions() const;
   // The same queries for one session. Their cost does not depend on the number of other sessions.

@@ -22,8 +22,11 @@ enum class PlantedBug : uint8_t {
   kDropHeadOfWrongPriority,  // Drops the oldest message, regardless of its priority.
   kTwoActiveConsumers,       // A consumer takes over before the previous active one has finished.
   kLiveSetMissesDelayed,
+  // With these two, the balance still adds up.
+  kRepeatCountedAsDuplicate,  // The messages of a repeated command arrive again, as duplicates.
+  kSnapshotForgetsAcks,       // A restored balance lacks the acknowledged messages on both sides.
 };
-inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
     "none",
     "return-loses-place",
     "lease-leaked-on-detach",
@@ -35,6 +38,8 @@ inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
     "drop-head-of-wrong-priority",
     "two-active-consumers",
     "live-set-misses-delayed",
+    "repeat-counted-as-duplicate",
+    "snapshot-forgets-acks",
 };
 
 }  // namespace warren::queue

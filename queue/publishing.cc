@@ -9,15 +9,25 @@ void QueueState::On(const Publish& command) {
   bool repeated = false;
   Session* session = Admit(command.stamp, &repeated);
   if (repeated) RepeatResult(*session, command.stamp);
+  if (repeated && Planted<PlantedBug::kRepeatCountedAsDuplicate>()) {
+    balance_.in[Arrival::kPublished] += command.messages.size();
+    balance_.out[Departure::kDuplicate] += command.messages.size();
+  }
   if (session == nullptr || repeated) return;
   PublishResult result{.session = command.stamp.session,
                        .number = command.stamp.number,
                        .first_refused = static_cast<uint32_t>(effects_->refused.size())};
   const size_t count = std::min<size_t>(command.messages.size(), kSlotsMax);
+  size_t dead_letters = 0;
   for (uint32_t slot = 0; slot < count; ++slot) {
-    const Refusal refusal = Accept(command.messages[slot], slot, result);
+    const NewMessage& message = command.messages[slot];
+    if (message.is_dead_letter || message.death) ++dead_letters;
+    const Refusal refusal = Accept(message, slot, result);
     if (refusal != Refusal::kNone) effects_->refused.push_back({slot, refusal});
   }
+  balance_.in[Arrival::kPublished] += count - dead_letters;
+  balance_.in[Arrival::kDeadLetter] += dead_letters;
+  balance_.out[Departure::kDuplicate] += result.duplicates;
   result.refused = static_cast<uint32_t>(effects_->refused.size()) - result.first_refused;
   if (result.refused > 0) {
     const auto refused = effects_->refused.begin() + result.first_refused;
@@ -41,7 +51,11 @@ void QueueState::RepeatResult(const Session& session, const Stamp& stamp) {
 Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResult& result) {
   if (message.producer.has_value()) {
     const ProducerVerdict verdict = producers_.Judge(*message.producer, now_, config_.producers);
-    if (verdict.duplicate) ++result.duplicates;
+    if (verdict.duplicate) {
+      ++result.duplicates;
+    } else if (verdict.refusal != Refusal::kNone) {
+      CountDiscard({.entry = applied_, .slot = slot}, Departure::kRefused);
+    }
     if (verdict.duplicate || verdict.refusal != Refusal::kNone) return verdict.refusal;
   }
   const bool has_id = config_.deduplication.has_value() && !message.deduplication_id.empty();
@@ -67,6 +81,9 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
       if (dead && config_.dead_letter != DeadLetterStrategy::kNone) {
         effects_->dead_letters.push_back(
             {.key = OrderKey(), .position = position, .reason = DeathReason::kMaxLength});
+        ++balance_.out[Departure::kMaxLength];
+      } else {
+        CountDiscard(position, Departure::kRefused);
       }
       return Refusal::kLength;
     }

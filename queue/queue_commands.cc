@@ -28,6 +28,7 @@ void QueueState::On(const Configure& command) {
 
 void QueueState::On(const Purge& command) {
   effects_->departures.purged += ready_.size();
+  balance_.out[Departure::kPurged] += ready_.size();
   for (const ReadySet::Level& level : ready_.levels()) {
     const MessageTable::Totals totals = messages_.TotalsOf(level.keys);
     persistent_tally_ -= {totals.persistent, totals.persistent_bytes};
@@ -44,6 +45,7 @@ void QueueState::On(const Purge& command) {
 void QueueState::FreeDelayed(OrderKey key) {
   const MessageRecord record = delayed_messages_->Get(key);
   delayed_tally_ -= {1, record.size};
+  ++balance_.out[Departure::kPurged];
   if (record.persistent) persistent_tally_ -= {1, record.size};
   delayed_messages_.Make().Release({.first = key, .last = key});
 }
@@ -70,6 +72,7 @@ void QueueState::On(const Remove& command) {
     return;
   }
   const uint64_t ready = ready_.size();
+  const uint64_t present = CountPresent();
   QueueImage nothing;
   nothing.config = config_;
   nothing.version = version_;
@@ -81,6 +84,7 @@ void QueueState::On(const Remove& command) {
   effects.Clear();
   effects.remove = RemoveResult::kRemoved;
   effects.departures.purged = ready;
+  effects.deleted = present;
 }
 
 void QueueState::ReportRemoved(const Command& command) {
@@ -117,9 +121,13 @@ void QueueState::On(const Touch&) { last_used_ = now_; }
 void QueueState::On(const Tick&) {}
 
 void QueueState::On(const Upgrade& command) {
-  if (command.version > version_ && command.version <= Machine::kVersionMax) {
-    version_ = command.version;
+  if (command.version <= version_ || command.version > Machine::kVersionMax) return;
+  if (version_ < Machine::kBalanceVersion) {
+    balance_ = {};
+    balance_.since = now_;
+    balance_.in[Arrival::kInitial] = CountPresent();
   }
+  version_ = command.version;
 }
 
 }  // namespace warren::queue

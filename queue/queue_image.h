@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 
+#include "queue/balance.h"
 #include "queue/config.h"
 #include "queue/consumer.h"
 #include "queue/dead_letter_queue.h"
@@ -50,11 +51,13 @@ struct QueueImage {
   RetrySchedule delayed;
   ProducerTable producers;
   DeduplicationCache deduplication;
+  Balance balance;  // Only encoded from kImageVersionWithBalance on.
 };
 
 // An image begins with the version of its machine, so that a program without those rules refuses
 // it.
-inline constexpr uint8_t kQueueImageVersion = 2;
+inline constexpr uint8_t kQueueImageVersion = 3;
+inline constexpr uint8_t kImageVersionWithBalance = 3;
 
 // Flags of a consumer in the encoded form.
 namespace image_flags {

@@ -257,6 +257,21 @@ absl::Status ReadDeadLetters(base::Reader& reader, QueueImage& image) {
   return absl::OkStatus();
 }
 
+absl::Status ReadBalance(base::Reader& reader, QueueImage& image) {
+  Balance& balance = image.balance;
+  balance.since = Time(reader.Varint64().value_or(0));
+  bool is_in_range = true;
+  Balance::ForEachNumber(balance, [&](uint64_t& number) {
+    number = reader.Varint64().value_or(UINT64_MAX);
+    is_in_range = is_in_range && number < uint64_t{1} << 60;  // So no sum overflows.
+  });
+  const uint64_t present = image.messages.live() + image.delayed.size();
+  if (!is_in_range || balance.in.Sum() != balance.out.Sum() + present ||
+      balance.fates.Sum() > balance.Deaths())
+    return DamagedImage("the balance does not match the messages");
+  return absl::OkStatus();
+}
+
 absl::Status ReadHead(base::Reader& reader, QueueImage& image) {
   const auto config = reader.LengthPrefixed();
   if (!config) return DamagedImage("the configuration is truncated");
@@ -325,6 +340,7 @@ absl::StatusOr<QueueImage> ReadImage(base::Reader& reader, PlantedBug planted_bu
   WARREN_RETURN_IF_ERROR(ReadSchedule(reader, image.delayed_messages->next(), image.delayed));
   WARREN_ASSIGN_OR_RETURN(image.producers, ProducerTable::Read(reader, image.now, planted_bug));
   WARREN_ASSIGN_OR_RETURN(image.deduplication, DeduplicationCache::Read(reader, image.now));
+  if (image.version >= kImageVersionWithBalance) WARREN_RETURN_IF_ERROR(ReadBalance(reader, image));
   if (!reader.AtEnd()) return DamagedImage("truncated, or followed by other bytes");
   WARREN_RETURN_IF_ERROR(CheckStates(image));
   return image;

@@ -155,6 +155,10 @@ std::string EncodeQueueImage(const QueueImage& image) {
   PutSchedule(&out, image.delayed);
   image.producers.AppendTo(&out);
   image.deduplication.AppendTo(&out);
+  if (image.version >= kImageVersionWithBalance) {
+    base::PutVarint64(&out, image.balance.since.value());
+    Balance::ForEachNumber(image.balance, [&](uint64_t each) { base::PutVarint64(&out, each); });
+  }
   base::PutFixed32(&out, base::Crc32c(out));
   return out;
 }

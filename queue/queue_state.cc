@@ -124,11 +124,19 @@ void QueueState::ApplyStrategy(OrderKey key, DeathReason reason, DeadLetterStrat
       return;
     case DeadLetterStrategy::kAtMostOnce:
       effects_->dead_letters.push_back(MakeDeadLetter(key, reason, /*confirm=*/false));
+      ++balance_.out[DepartureOf(reason)];
       break;
     case DeadLetterStrategy::kNone:
+      CountDiscard(messages_.PositionOf(key), DepartureOf(reason));
       break;
   }
   Free(one);
+}
+
+void QueueState::CountDiscard(Position position, Departure why) {
+  ++balance_.out[why];
+  if (IsDeath(why)) ++balance_.fates[Fate::kNoExchange];
+  effects_->discarded.push_back({.position = position, .why = why});
 }
 
 DeadLetter QueueState::MakeDeadLetter(OrderKey key, DeathReason reason, bool confirm) const {

@@ -62,6 +62,7 @@ class QueueState {
   Time now() const { return now_; }
   const QueueConfig& config() const { return config_; }
   uint32_t version() const { return version_; }
+  const Balance& balance() const { return balance_; }
 
   // inspecting.cc
   Counts GetCounts() const;
@@ -115,6 +116,8 @@ class QueueState {
   MessageTotals TakeFromReady(Priority level, KeyRange keys);
   void DeadLetterOrDrop(OrderKey key, DeathReason reason);  // Requires: the key is in no state.
   void ApplyStrategy(OrderKey key, DeathReason reason, DeadLetterStrategy strategy);
+  void CountDiscard(Position position, Departure why);
+  uint64_t CountPresent() const { return messages_.live() + delayed_.size(); }
   void Free(KeyRange keys);  // Removes messages that are in no state.
   DeadLetter MakeDeadLetter(OrderKey key, DeathReason reason, bool confirm) const;
   DeadLetterStrategy Strategy() const;
@@ -214,6 +217,7 @@ class QueueState {
   MessageTotals dead_tally_;
   MessageTotals delayed_tally_;
   MessageTotals persistent_tally_;
+  Balance balance_;  // Meaningless before Machine::kBalanceVersion.
 
   // State of the current Apply().
   Effects* effects_ = nullptr;

@@ -71,6 +71,7 @@ void QueueState::Deliver(Consumer& consumer, const ReadySet::Run& run) {
   }
   if (consumer.auto_settle) {
     effects_->departures.settled += run.keys.size();
+    balance_.out[Departure::kSentWithoutAck] += run.keys.size();
     Free(run.keys);
   } else {
     leased_tally_ += taken;
@@ -170,21 +171,26 @@ void QueueState::On(const ResendDeadLetters&) {
   }
 }
 
-// Without keys, the command ends the back-off of refused letters. Older versions never logged it.
+// An empty command ends the back-off of refused letters. Older versions never logged it.
 void QueueState::On(const ConfirmDeadLetters& command) {
-  if (command.confirmed.empty() && command.refused.empty())
-    return dead_letters_.Requeue(Time(UINT64_MAX), kWorkMax);
-  scratch_keys_.clear();
-  for (const KeyRange& keys : command.confirmed) dead_letters_.Confirm(keys, scratch_keys_);
+  if (command == ConfirmDeadLetters()) return dead_letters_.Requeue(Time(UINT64_MAX), kWorkMax);
+  std::vector<DeadLetterQueue::Letter> gone;
+  for (const KeyRange& keys : command.confirmed) dead_letters_.Confirm(keys, gone);
   if (Planted<PlantedBug::kDeadLetterLostWhenRefused>()) {
-    for (const KeyRange& keys : command.refused) dead_letters_.Confirm(keys, scratch_keys_);
+    for (const KeyRange& keys : command.refused) dead_letters_.Confirm(keys, gone);
   }
-  effects_->departures.dead_letters_confirmed += scratch_keys_.size();
-  for (const OrderKey key : scratch_keys_) {
-    const KeyRange one{.first = key, .last = key};
+  effects_->departures.dead_letters_confirmed += gone.size();
+  for (const DeadLetterQueue::Letter& letter : gone) {
+    const KeyRange one{.first = letter.key, .last = letter.key};
     dead_tally_ -= Count(one);
     Free(one);
+    ++balance_.out[DepartureOf(letter.reason)];
   }
+  if (config_.dead_letter == DeadLetterStrategy::kAtLeastOnce)
+    balance_.fates[Fate::kDeadLettered] += gone.size();
+  // A report may be about deaths from before the balance began.
+  for (size_t i = 0; i < command.fates.values.size(); ++i)
+    balance_.fates.values[i] += std::min(command.fates.values[i], balance_.UnknownFates());
   for (const KeyRange& keys : command.refused) dead_letters_.Refuse(keys, now_, config_);
 }
 

@@ -30,7 +30,11 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
     if (has_credit) consumer.Grant(keys.size());
     switch (settlement.verdict) {
       case Verdict::kSettle:
+      case Verdict::kSent:
         effects_->departures.settled += keys.size();
+        balance_.out[settlement.verdict == Verdict::kSent ? Departure::kSentWithoutAck
+                                                          : Departure::kAcknowledged] +=
+            keys.size();
         Free(keys);
         break;
       case Verdict::kDeadLetter:

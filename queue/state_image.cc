@@ -1,4 +1,5 @@
 // Converts the state to an image and back.
+#include <algorithm>
 #include <utility>
 
 #include "queue/queue_state.h"
@@ -33,6 +34,13 @@ QueueImage QueueState::TakeImage() const {
   image.delayed = delayed_;
   image.producers = producers_;
   image.deduplication = deduplication_;
+  image.balance = balance_;
+  if (Planted<PlantedBug::kSnapshotForgetsAcks>()) {
+    const uint64_t forgotten =
+        std::min(balance_.in[Arrival::kPublished], balance_.out[Departure::kAcknowledged]);
+    image.balance.in[Arrival::kPublished] -= forgotten;
+    image.balance.out[Departure::kAcknowledged] -= forgotten;
+  }
   return image;
 }
 
@@ -53,6 +61,7 @@ void QueueState::SetState(QueueImage image) {
   delayed_ = std::move(image.delayed);
   producers_ = std::move(image.producers);
   deduplication_ = std::move(image.deduplication);
+  balance_ = image.balance;
   outbox_ = Outbox();
   drained_.clear();
 

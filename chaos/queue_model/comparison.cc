@@ -64,10 +64,12 @@ void FindInEffects(const Effects& expected, const Effects& observed, Finder& fin
   finder.Lists("effects: delivered", expected.delivered, observed.delivered);
   finder.Lists("effects: gets", expected.gets, observed.gets);
   finder.Lists("effects: dead letters", expected.dead_letters, observed.dead_letters);
+  finder.Lists("effects: discarded", expected.discarded, observed.discarded);
   finder.Values("effects: departures", expected.departures, observed.departures);
   finder.Numbers("effects: cancelled delayed", expected.cancelled_delayed,
                  observed.cancelled_delayed);
   finder.Numbers("effects: remove", expected.remove, observed.remove);
+  finder.Numbers("effects: deleted", expected.deleted, observed.deleted);
   finder.Numbers("effects: queue expired", expected.queue_expired, observed.queue_expired);
 }
 
@@ -83,6 +85,12 @@ std::optional<Difference> CompareTwins(const Effects& one, const Effects& other)
   std::optional<Difference> found = CompareEffects(one, other);
   if (found.has_value()) found->rule += ", of the restored machine";
   return found;
+}
+
+std::optional<Difference> CompareBalance(const Model& model, const Subject& subject) {
+  Finder finder;
+  finder.Values("balance", model.GetBalance(), subject.GetBalance());
+  return finder.Take();
 }
 
 std::optional<Difference> CompareViews(const Model& model, const Subject& subject) {

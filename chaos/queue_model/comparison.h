@@ -21,7 +21,10 @@ std::optional<Difference> CompareEffects(const Effects& expected, const Effects&
 // Compares two machines that applied the same commands. All fields must be equal.
 std::optional<Difference> CompareTwins(const Effects& one, const Effects& other);
 
-// Compares everything that can be read without consuming messages, and the next deadline.
+// Compares the balance with the one that the model has counted from the commands.
+std::optional<Difference> CompareBalance(const Model& model, const Subject& subject);
+
+// Compares everything else that can be read without consuming messages, and the next deadline.
 std::optional<Difference> CompareViews(const Model& model, const Subject& subject);
 
 }  // namespace warren::queue_model

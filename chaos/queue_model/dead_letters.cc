@@ -7,6 +7,12 @@ namespace warren::queue_model {
 
 using Progress = Letter::Progress;
 
+Departure Letter::departure() const {
+  if (reason == DeathReason::kRejected) return Departure::kRejected;
+  if (reason == DeathReason::kExpired) return Departure::kExpired;
+  return reason == DeathReason::kMaxLength ? Departure::kMaxLength : Departure::kDeliveryLimit;
+}
+
 void DeadLetters::Add(OrderKey key, DeathReason reason) {
   letters_.push_back({.key = key, .reason = reason});
   waiting_.push_back(key);

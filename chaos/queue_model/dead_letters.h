@@ -26,6 +26,8 @@ struct Letter {
   Progress progress = Progress::kWaiting;
   Time due{};  // Only for kRefused.
   uint32_t refusals = 0;
+
+  Departure departure() const;
 };
 
 class DeadLetters {

@@ -20,8 +20,11 @@ std::string Describe(const queue::Delivery& delivery);
 std::string Describe(const queue::DeliveredRange& range);
 std::string Describe(const queue::GetResult& result);
 std::string Describe(const queue::DeadLetter& letter);
+std::string Describe(const queue::Discard& discard);
 std::string Describe(const queue::RemovalCounts& departures);
 
+std::string Describe(const Balance& balance);
+std::string Describe(const queue::Fates& fates);
 std::string Describe(const queue::Counts& counts);
 std::string Describe(const queue::ConsumerView& view);
 std::string Describe(const queue::SessionView& view);

@@ -27,6 +27,7 @@ std::string Say(const std::vector<KeyRange>& ranges) {
 std::string Say(const queue::NewMessage& message) {
   std::string text = fmt::format("{}B", message.size);
   if (message.persistent) text += " persistent";
+  if (message.is_dead_letter) text += " dead-letter";
   if (message.priority.has_value()) text += fmt::format(" priority {}", *message.priority);
   if (message.ttl.has_value()) text += fmt::format(" ttl {}us", *message.ttl);
   if (message.delay > 0) text += fmt::format(" delay {}us", message.delay);
@@ -98,8 +99,8 @@ std::string Say(const queue::Settle& command) {
   return text;
 }
 std::string Say(const queue::ConfirmDeadLetters& command) {
-  return fmt::format("ConfirmDeadLetters{}; refused{}", Say(command.confirmed),
-                     Say(command.refused));
+  return fmt::format("ConfirmDeadLetters{}; refused{}; fates {}", Say(command.confirmed),
+                     Say(command.refused), Describe(command.fates));
 }
 std::string Say(const queue::ResendDeadLetters&) { return "ResendDeadLetters"; }
 std::string Say(const queue::Configure& command) {

@@ -30,6 +30,15 @@ constexpr std::array<std::string_view, 4> kReasons = {"rejected", "expired", "ma
                                                       "delivery-limit"};
 constexpr std::array<std::string_view, 4> kStates = {"ready", "leased", "retrying", "dead-letter"};
 
+template <typename Names, typename Tally>
+std::string NonZero(const Names& names, const Tally& tally) {
+  std::string text;
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (tally.values[i] > 0) text += fmt::format(" {} {}", names[i], tally.values[i]);
+  }
+  return fmt::format("{{{} }}", text);
+}
+
 }  // namespace
 
 std::string Describe(Position position) {
@@ -81,6 +90,10 @@ std::string Describe(const queue::DeadLetter& letter) {
                      Describe(letter.position), Name(kReasons, letter.reason), letter.acquired,
                      letter.failed, letter.confirm ? " confirm" : "");
 }
+std::string Describe(const queue::Discard& discard) {
+  return fmt::format("{} {}", Describe(discard.position),
+                     Name(queue::kDepartureNames, discard.why));
+}
 std::string Describe(const queue::RemovalCounts& departures) {
   return fmt::format(
       "settled {} expired {} max-length {} delivery-limit {} rejected {} purged {} confirmed {}",
@@ -88,6 +101,12 @@ std::string Describe(const queue::RemovalCounts& departures) {
       departures.rejected, departures.purged, departures.dead_letters_confirmed);
 }
 
+std::string Describe(const Balance& balance) {
+  return fmt::format("since {} in {} out {} fates {}", Describe(balance.since),
+                     NonZero(queue::kArrivalNames, balance.in),
+                     NonZero(queue::kDepartureNames, balance.out), Describe(balance.fates));
+}
+std::string Describe(const queue::Fates& fates) { return NonZero(queue::kFateNames, fates); }
 std::string Describe(const queue::Counts& counts) {
   return fmt::format(
       "ready {}/{}B leased {}/{}B delayed {}/{}B retrying {}/{}B dead letters {}/{}B persistent "

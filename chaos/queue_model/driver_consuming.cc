@@ -163,6 +163,9 @@ queue::ConfirmDeadLetters Driver::DrawConfirm() {
   }
   if (rng_.OneIn(6)) answer.confirmed.push_back(DrawStaleKeys());
   if (rng_.OneIn(8)) answer.refused.push_back(DrawStaleKeys());
+  if (rng_.OneIn(3)) {
+    for (uint64_t& messages : answer.fates.values) messages = rng_.Below(3);
+  }
   return answer;
 }
 

@@ -28,6 +28,7 @@ NewMessage Driver::DrawMessage() {
   const uint64_t size = rng_.Between(0, setup_.size_max);
   message.size = static_cast<uint32_t>(setup_.one_size ? setup_.size_max : size);
   message.persistent = rng_.OneIn(2);
+  message.is_dead_letter = message.delay == 0 && rng_.OneIn(8);
   if (Happens(setup_.with_producer)) message.producer = DrawProducer();
   if (Happens(setup_.with_id)) {
     message.deduplication_id = base::Bytes::Copy(fmt::format("id{}", rng_.Below(12)));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <map>
 #include <string>
 
 #include "chaos/queue_model/describe.h"
@@ -40,6 +41,7 @@ TEST(QueueDriverTest, ModelAgreesWithItself) {
 TEST(QueueDriverTest, ReachesAllStates) {
   queue::RemovalCounts sums;
   std::array<uint64_t, 11> seen{};
+  std::map<size_t, uint64_t> balances;  // Sums, by the place of the number.
   for (uint64_t seed = 1; seed <= 150; ++seed) {
     const RunSetup setup = DrawSetup(seed);
     Driver driver(setup);
@@ -63,7 +65,11 @@ TEST(QueueDriverTest, ReachesAllStates) {
       for (const queue::Delivery& delivery : effects.deliveries) seen.at(9) += delivery.again;
       seen.at(10) += effects.queue_expired;
     }
+    const Balance balance = model.GetBalance().value_or(Balance());
+    size_t place = 0;
+    Balance::ForEachNumber(balance, [&](uint64_t number) { balances[place++] += number; });
   }
+  for (const auto& [place, sum] : balances) EXPECT_GT(sum, 5U) << place;
   for (size_t i = 0; i < seen.size(); ++i) EXPECT_GT(seen.at(i), 5U) << i;
   EXPECT_GT(sums.settled, 100U);
   EXPECT_GT(sums.expired, 100U);

@@ -30,6 +30,10 @@ class MachineSubject : public Subject {
     return machine_.LivePositionsIn(entry);
   }
   queue::Counts GetCounts() const override { return machine_.GetCounts(); }
+  std::optional<Balance> GetBalance() const override {
+    const Balance* const balance = machine_.GetBalance();
+    return balance == nullptr ? std::nullopt : std::optional(*balance);
+  }
   std::vector<queue::ConsumerView> ListConsumers() const override {
     return machine_.ListConsumers();
   }

@@ -20,8 +20,7 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
   begun_ = true;
   if (removed_) return AnswerForRemoved(command);
 
-  const auto* const upgrade = std::get_if<queue::Upgrade>(&command);
-  if (upgrade != nullptr && upgrade->version == 2) is_upgraded_ = true;
+  if (const auto* const upgrade = std::get_if<queue::Upgrade>(&command)) Upgrade(upgrade->version);
   if (IsKeptByLeases()) NoteUse();
   DoDueWork();
   std::visit([&](const auto& what) { Do(what); }, command);
@@ -33,6 +32,15 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
   DropHeads();
   HandOutDeadLetters();
   deliveries_.MoveTo(effects);
+}
+
+void Model::Upgrade(uint32_t version) {
+  if (version <= version_ || version > 3) return;
+  version_ = version;
+  if (version < 3) return;
+  balance_ = {};
+  balance_.since = now_;
+  balance_.in[Arrival::kInitial] = CountPresent();
 }
 
 // ---- 2. Removed queue -------------------------------------------------------------------------
@@ -114,7 +122,7 @@ void Model::ExpireReady() {
 }
 
 bool Model::IsKeptByLeases() const {
-  if (!is_upgraded_ || !config_.expires.has_value() || config_.expires_while_held) return false;
+  if (version_ < 2 || !config_.expires.has_value() || config_.expires_while_held) return false;
   return std::any_of(consumers_.all().begin(), consumers_.all().end(),
                      [](const auto& entry) { return !entry.second.leases.empty(); });
 }
@@ -163,6 +171,7 @@ void Model::HandTo(Consumer& consumer, OrderKey key, bool auto_settle) {
   if (auto_settle) {
     messages_.Free(key);
     ++effects_->departures.settled;
+    ++balance_.out[Departure::kSentWithoutAck];
     return;
   }
   messages_.MakeLeased(key, consumer.id);
@@ -270,14 +279,28 @@ void Model::Die(OrderKey key, DeathReason reason) {
       ++departures.delivery_limit;
       break;
   }
-  const DeadLetterStrategy strategy = StrategyOf(config_);
-  if (strategy == DeadLetterStrategy::kAtLeastOnce) {
+  if (StrategyOf(config_) == DeadLetterStrategy::kAtLeastOnce) {
     messages_.MakeDeadLetter(key);
     dead_letters_.Add(key, reason);
     return;
   }
-  if (strategy == DeadLetterStrategy::kAtMostOnce) Tell({.key = key, .reason = reason}, false);
-  messages_.Free(key);
+  GiveUp({.key = key, .reason = reason});
+}
+
+void Model::GiveUp(const Letter& letter) {
+  if (StrategyOf(config_) == DeadLetterStrategy::kAtMostOnce) {
+    Tell(letter, false);
+    ++balance_.out[letter.departure()];
+  } else {
+    Discard(messages_.At(letter.key).position, letter.departure());
+    ++balance_.fates[Fate::kNoExchange];
+  }
+  messages_.Free(letter.key);
+}
+
+void Model::Discard(Position position, Departure why) {
+  effects_->discarded.push_back({.position = position, .why = why});
+  ++balance_.out[why];
 }
 
 void Model::Tell(const Letter& letter, bool confirm) {

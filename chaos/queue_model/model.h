@@ -44,6 +44,7 @@ class Model {
   bool removed() const { return removed_; }
 
   queue::Counts GetCounts() const;
+  std::optional<Balance> GetBalance() const;  // nullopt before version 3.
   std::vector<queue::ConsumerView> ListConsumers() const;
   std::vector<queue::SessionView> ListSessions() const;
   std::vector<queue::MessageView> ListMessages(const queue::ListRequest& request) const;
@@ -54,6 +55,7 @@ class Model {
   enum class Back { kReturned, kFailed, kReplaced };
 
   // ---- Steps of Apply() -----------------------------------------------------------------------
+  void Upgrade(uint32_t version);
   void DoDueWork();
   void EndSuspectedSessions();
   void TimeConsumersOut();
@@ -69,6 +71,7 @@ class Model {
   void NoteUse() { last_use_ = now_; }
   bool IsUnused() const { return consumers_.CountLive() == 0; }
   bool IsKeptByLeases() const;
+  uint64_t CountPresent() const { return messages_.all().size() + messages_.delayed().size(); }
   void ChooseActive() { consumers_.ChooseActive(config_, sessions_, effects_->consumers); }
   // Returns the next ready message. Removes expired messages before it.
   std::optional<OrderKey> TakeNext();
@@ -76,6 +79,8 @@ class Model {
   void Return(OrderKey key, Back back, Time not_before);
   uint64_t ReturnAll(Consumer& consumer, Back back);
   void Die(OrderKey key, DeathReason reason);
+  void GiveUp(const Letter& letter);  // For a dead message that the queue does not keep.
+  void Discard(Position position, Departure why);
   void Tell(const Letter& letter, bool confirm);
   void Cancel(Consumer& consumer, queue::ConsumerEventKind kind);
   uint64_t EndSession(SessionId id, Back back, queue::SessionEventKind kind);
@@ -117,7 +122,7 @@ class Model {
   bool MayGet() const;
 
   QueueConfig config_;
-  bool is_upgraded_ = false;  // To version 2.
+  uint32_t version_ = 1;
   bool begun_ = false;
   bool removed_ = false;
   Time now_;
@@ -131,6 +136,7 @@ class Model {
   Producers producers_;
   Deduplication deduplication_;
   DeadLetters dead_letters_;
+  Balance balance_;  // Version 3 begins with a new one.
 
   // Only valid during Apply().
   Effects* effects_ = nullptr;

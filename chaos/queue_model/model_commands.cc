@@ -17,7 +17,7 @@ using Standing = Sessions::Standing;
 Priority Model::LevelOf(std::optional<Priority> wanted) const {
   if (config_.max_priority.has_value()) return std::min(wanted.value_or(0), *config_.max_priority);
   const Priority level = std::min<Priority>(wanted.value_or(4), 31);
-  return is_upgraded_ && level < 4 && !messages_.HasReady(level) ? 4 : level;
+  return version_ >= 2 && level < 4 && !messages_.HasReady(level) ? 4 : level;
 }
 
 void Model::Do(const queue::Publish& command) {
@@ -28,7 +28,10 @@ void Model::Do(const queue::Publish& command) {
   if (standing == Standing::kNext) {
     for (uint32_t slot = 0; slot < command.messages.size(); ++slot) {
       const Reception reception = Receive(command.messages[slot], {.entry = index_, .slot = slot});
-      if (reception.duplicate) ++result.duplicates;
+      if (reception.duplicate) {
+        ++result.duplicates;
+        ++balance_.out[Departure::kDuplicate];
+      }
       if (reception.refusal != Refusal::kNone) {
         session.refusals[command.stamp.number].push_back(
             {.slot = slot, .reason = reception.refusal});
@@ -42,9 +45,13 @@ void Model::Do(const queue::Publish& command) {
 }
 
 Model::Reception Model::Receive(const queue::NewMessage& message, Position position) {
+  ++balance_.in[message.is_dead_letter ? Arrival::kDeadLetter : Arrival::kPublished];
   if (message.producer.has_value()) {
     const auto verdict = producers_.Judge(*message.producer, config_.producers, now_);
-    if (verdict.refusal != Refusal::kNone) return {.refusal = verdict.refusal};
+    if (verdict.refusal != Refusal::kNone) {
+      Discard(position, Departure::kRefused);
+      return {.refusal = verdict.refusal};
+    }
     if (verdict.duplicate) return {.duplicate = true};
   }
   const std::string_view id = message.deduplication_id.view();
@@ -71,6 +78,9 @@ bool Model::RefuseForLength(const queue::NewMessage& message, Position position)
   if (is_told) {
     effects_->dead_letters.push_back(
         {.key = OrderKey(0), .position = position, .reason = DeathReason::kMaxLength});
+    ++balance_.out[Departure::kMaxLength];
+  } else {
+    Discard(position, Departure::kRefused);
   }
   return true;
 }
@@ -263,7 +273,10 @@ void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, O
     grant();
   switch (settlement.verdict) {
     case Verdict::kSettle:
+    case Verdict::kSent:
       ++effects_->departures.settled;
+      ++balance_.out[settlement.verdict == Verdict::kSent ? Departure::kSentWithoutAck
+                                                          : Departure::kAcknowledged];
       return messages_.Free(key);
     case Verdict::kReturn:
     case Verdict::kReturnWithCredit:
@@ -289,8 +302,16 @@ void Model::Do(const queue::ConfirmDeadLetters& command) {
   for (const Letter& letter : dead_letters_.Unanswered()) {
     if (!Includes(command.confirmed, letter.key)) continue;
     ++effects_->departures.dead_letters_confirmed;
+    ++balance_.out[letter.departure()];
+    ++balance_.fates[Fate::kDeadLettered];
     dead_letters_.Erase(letter.key);
     messages_.Free(letter.key);
+  }
+  // Each death has one fate at most.
+  for (size_t fate = 0; fate < command.fates.values.size(); ++fate) {
+    for (uint64_t i = 0; i < command.fates.values[fate]; ++i) {
+      if (balance_.fates.Sum() < balance_.Deaths()) ++balance_.fates.values[fate];
+    }
   }
   for (const Letter& letter : dead_letters_.Unanswered()) {
     if (Includes(command.refused, letter.key)) dead_letters_.Refuse(letter.key, config_, now_);
@@ -307,12 +328,8 @@ void Model::Do(const queue::Configure& command) {
   if (!command.config.Validate().ok()) return;
   config_ = command.config;
   deduplication_.Configure(config_.deduplication);
-  const queue::DeadLetterStrategy strategy = StrategyOf(config_);
-  if (strategy == queue::DeadLetterStrategy::kAtLeastOnce) return;
-  for (const Letter& letter : dead_letters_.TakeAll()) {
-    if (strategy == queue::DeadLetterStrategy::kAtMostOnce) Tell(letter, false);
-    messages_.Free(letter.key);
-  }
+  if (StrategyOf(config_) == queue::DeadLetterStrategy::kAtLeastOnce) return;
+  for (const Letter& letter : dead_letters_.TakeAll()) GiveUp(letter);
 }
 
 void Model::Do(const queue::Purge& command) {
@@ -320,17 +337,18 @@ void Model::Do(const queue::Purge& command) {
     messages_.Free(key);
     ++effects_->departures.purged;
   }
-  if (!command.delayed) return;
-  while (!messages_.delayed().empty()) {
+  while (command.delayed && !messages_.delayed().empty()) {
     messages_.FreeDelayed(messages_.delayed().begin()->first);
     ++effects_->departures.purged;
   }
+  balance_.out[Departure::kPurged] += effects_->departures.purged;
 }
 
 void Model::Do(const queue::CancelDelayed& command) {
   for (const DelayKey key : command.keys) {
     effects_->cancelled_delayed += messages_.FreeDelayed(key) ? 1 : 0;
   }
+  balance_.out[Departure::kPurged] += effects_->cancelled_delayed;
 }
 
 void Model::Do(const queue::Remove& command) {
@@ -340,9 +358,9 @@ void Model::Do(const queue::Remove& command) {
     effects_->remove = queue::RemoveResult::kInUse;
     return;
   }
-  const bool has_messages = !messages_.all().empty() || !messages_.delayed().empty();
+  const uint64_t present = CountPresent();
   if ((command.if_empty && messages_.ready_count() > 0) ||
-      (command.if_no_messages && has_messages)) {
+      (command.if_no_messages && present > 0)) {
     effects_->remove = queue::RemoveResult::kNotEmpty;
     return;
   }
@@ -353,10 +371,12 @@ void Model::Do(const queue::Remove& command) {
   consumers_.Clear();
   producers_ = {};
   deduplication_ = {};
+  balance_ = {};
   removed_ = true;
   effects_->Clear();  // The other effects of this Apply() no longer matter.
   effects_->remove = queue::RemoveResult::kRemoved;
   effects_->departures.purged = ready;
+  effects_->deleted = present;
 }
 
 void Model::Do(const queue::Touch&) { NoteUse(); }

@@ -47,6 +47,10 @@ std::vector<Position> Model::LivePositionsIn(EntryIndex entry) const {
   return positions;
 }
 
+std::optional<Balance> Model::GetBalance() const {
+  return version_ < 3 ? std::nullopt : std::optional(balance_);
+}
+
 queue::Counts Model::GetCounts() const {
   queue::Counts counts;
   const auto note = [&](const Message& message, uint64_t& count, uint64_t& bytes) {

@@ -25,6 +25,7 @@ class Subject {
   virtual std::vector<EntryIndex> LiveEntries() const = 0;  // Ascending.
   virtual std::vector<Position> LivePositionsIn(EntryIndex entry) const = 0;
   virtual queue::Counts GetCounts() const = 0;
+  virtual std::optional<Balance> GetBalance() const = 0;
   virtual std::vector<queue::ConsumerView> ListConsumers() const = 0;
   virtual std::vector<queue::SessionView> ListSessions() const = 0;
   virtual std::vector<queue::MessageView> ListMessages(const queue::ListRequest& request) const = 0;

@@ -40,6 +40,7 @@ std::optional<Difference> Trial::Step(Entry& entry, Look look) {
   twin_->Apply(entry.index, entry.time, entry.command, of_twin_);
   std::optional<Difference> difference = CompareEffects(expected_, observed_);
   if (!difference.has_value()) difference = CompareTwins(observed_, of_twin_);
+  if (!difference.has_value()) difference = CompareBalance(model_, *subject_);
   if (!difference.has_value()) difference = JudgeDeadline(entry);
   if (!difference.has_value() && look == Look::kYes) difference = Examine();
   if (!difference.has_value() && entry.restores) difference = Restore();
@@ -78,6 +79,10 @@ std::optional<Difference> Trial::Restore() {
                       .details = "restoring it failed"};
   }
   twin_->CheckInvariants();
+  if (std::optional<Difference> difference = CompareBalance(model_, *twin_)) {
+    difference->rule += ", after restoring";
+    return difference;
+  }
   if (subject_->Digest() == twin_->Digest()) return std::nullopt;
   return Difference{
       .rule = "digest, after restoring",

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "queue/balance.h"
 #include "queue/command.h"
 #include "queue/config.h"
 #include "queue/effect.h"
@@ -11,12 +12,16 @@
 
 namespace warren::queue_model {
 
+using queue::Arrival;
+using queue::Balance;
 using queue::ConsumerId;
 using queue::ConsumerNumber;
 using queue::DeathReason;
 using queue::DelayKey;
+using queue::Departure;
 using queue::Effects;
 using queue::EntryIndex;
+using queue::Fate;
 using queue::KeyRange;
 using queue::MessageState;
 using queue::OrderKey;

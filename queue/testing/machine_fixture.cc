@@ -50,7 +50,8 @@ bool AreSame(const Effects& a, const Effects& b) {
          a.consumers == b.consumers && a.lost == b.lost && a.deliveries == b.deliveries &&
          a.delivered == b.delivered && a.gets == b.gets && a.dead_letters == b.dead_letters &&
          a.departures == b.departures && a.cancelled_delayed == b.cancelled_delayed &&
-         a.remove == b.remove && a.queue_expired == b.queue_expired;
+         a.discarded == b.discarded && a.deleted == b.deleted && a.remove == b.remove &&
+         a.queue_expired == b.queue_expired;
 }
 
 MachineFixture::MachineFixture(const QueueConfig& config) : machine_(config) {}

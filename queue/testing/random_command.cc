@@ -75,6 +75,7 @@ NewMessage AnyMessage(base::Rng& rng) {
   if (rng.OneIn(4)) message.delay = Bounded(rng);
   message.size = Any32(rng);
   message.persistent = rng.OneIn(2);
+  message.is_dead_letter = message.delay == 0 && rng.OneIn(4);
   if (rng.OneIn(3)) message.producer = AnyProducer(rng);
   if (rng.OneIn(4)) message.deduplication_id = AnyId(rng, 1, kDeduplicationIdBytesMax);
   return message;
@@ -84,6 +85,7 @@ NewMessage AnyMessage(base::Rng& rng) {
 NewMessage NextMessage(base::Rng& rng, NewMessage message) {
   if (rng.OneIn(10)) message.size = Any32(rng);
   if (rng.OneIn(20)) message.persistent = !message.persistent;
+  if (message.delay == 0 && rng.OneIn(20)) message.is_dead_letter = !message.is_dead_letter;
   if (!message.deduplication_id.empty() && rng.OneIn(2)) {
     message.deduplication_id = AnyId(rng, 1, kDeduplicationIdBytesMax);
   }
@@ -147,12 +149,19 @@ Settle AnySettle(base::Rng& rng) {
   Settlement settlement;
   for (uint64_t count = rng.Below(8); count > 0; --count) {
     if (rng.OneIn(2)) settlement.consumer = AnyIdentity<ConsumerNumber>(rng);
-    settlement.verdict = AnyChoice(rng, Verdict::kFailAtEnd);
+    settlement.verdict = AnyChoice(rng, Verdict::kSent);
     settlement.keys = AnyRange(rng);
     settlement.not_before = rng.OneIn(3) ? AnyOrdinal<Time>(rng) : Time();
     settle.settlements.push_back(settlement);
   }
   return settle;
+}
+
+ConfirmDeadLetters AnyConfirm(base::Rng& rng) {
+  ConfirmDeadLetters confirm = {.confirmed = AnyRanges(rng), .refused = AnyRanges(rng)};
+  if (rng.OneIn(2)) return confirm;
+  for (uint64_t& messages : confirm.fates.values) messages = rng.OneIn(2) ? 0 : Bounded(rng);
+  return confirm;
 }
 
 CancelDelayed AnyCancelDelayed(base::Rng& rng) {
@@ -183,9 +192,7 @@ constexpr std::array<Maker, kCommandAlternatives> kMakers = {
       return Get{AnyStamp(rng), rng.OneIn(2)};
     },
     [](base::Rng& rng) -> Command { return AnySettle(rng); },
-    [](base::Rng& rng) -> Command {
-      return ConfirmDeadLetters{AnyRanges(rng), AnyRanges(rng)};
-    },
+    [](base::Rng& rng) -> Command { return AnyConfirm(rng); },
     [](base::Rng&) -> Command { return ResendDeadLetters(); },
     [](base::Rng& rng) -> Command { return Configure{AnyConfig(rng)}; },
     [](base::Rng& rng) -> Command { return Purge{rng.OneIn(2)}; },

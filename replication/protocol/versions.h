@@ -9,7 +9,7 @@ namespace warren::replication {
 // nodes and everything within them, such as log entries and snapshots. The nodes of a cluster write
 // the latest version that all of them support. See docs/formats/peer_frames.md.
 inline constexpr uint32_t kProtocolMin = 1;
-inline constexpr uint32_t kProtocolMax = 10;
+inline constexpr uint32_t kProtocolMax = 11;
 inline constexpr uint32_t kProtocolCompressingStates = 2;
 inline constexpr uint32_t kProtocolLinkConsumers = 3;
 inline constexpr uint32_t kProtocolListingLostQueues = 4;
@@ -22,5 +22,7 @@ inline constexpr uint32_t kProtocolUpgradingMachines = 8;
 inline constexpr uint32_t kProtocolMirroredQueues = 9;
 // Vhosts have quotas, and the identity of a user includes its backend.
 inline constexpr uint32_t kProtocolTenants = 10;
+// Queues count how their messages arrive and leave.
+inline constexpr uint32_t kProtocolBalances = 11;
 
 }  // namespace warren::replication

@@ -8,6 +8,7 @@ warren_library(
     leader_sessions.cc
     queue_entry.cc
     queue_leader.cc
+    queue_leader_balance.cc
     queue_leader_effects.cc
     queue_leader_nodes.cc
     queue_leader_requests.cc

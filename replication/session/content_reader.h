@@ -39,6 +39,7 @@ class ContentReader {
   };
   // If the entry is neither available nor gone, it is read by the next SendReads().
   Found Find(raft::Index index);
+  bool Has(raft::Index index) const { return here_.contains(index); }
   void Put(raft::Index index, const base::Bytes& payload);
 
   // Starts reads for all wanted entries that are not being read yet.

@@ -6,6 +6,8 @@
 
 #include "absl/time/time.h"
 
+#include "base/bytes.h"
+#include "queue/balance.h"
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
@@ -39,6 +41,16 @@ class QueueEvents {
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}
+  // The queue has discarded messages; see queue::Discard. Returns for how many of them the
+  // application wants OnDiscardedContent(). It may get fewer.
+  virtual uint64_t OnDiscarded(GroupId, queue::Departure /*why*/, uint64_t /*messages*/) {
+    return 0;
+  }
+  // Returns whether the leader may read an entry of up to this size for OnDiscardedContent().
+  virtual bool MayReadDiscarded(GroupId, uint64_t /*bytes*/) { return false; }
+  virtual void OnDiscardedContent(GroupId, queue::Departure /*why*/, const base::Bytes&) {}
+  // A queue::Remove has deleted the queue with these messages.
+  virtual void OnDeleted(GroupId, uint64_t /*messages*/, bool /*has_expired*/) {}
   // While this holds, the leader proposes no queue::Tick, so messages expire only with other
   // commands.
   virtual bool PostponesTicks(GroupId /*group*/) const { return false; }

@@ -184,19 +184,20 @@ void QueueLeader::Housekeep(const queue::Command& command, Origin origin) {
   batch_.push_back({.payload = PackCommand(command), .origin = origin});
 }
 
-// Only queues for which the rules of version 2 make a difference are upgraded, and only when they
-// write an entry anyway.
+// A queue is upgraded only when it writes an entry anyway; to version 2 only if those rules make a
+// difference for it.
 void QueueLeader::UpgradeFirst() {
-  if (has_upgraded_ || machine_->version() >= queue::Machine::kVersionMax) return;
-  if (group_->protocol() < kProtocolMirroredQueues) return;
-  has_upgraded_ = true;
-  batch_.insert(
-      batch_.begin(),
-      Proposal{.payload = PackCommand(queue::Upgrade{queue::Machine::kVersionMax}), .origin = {}});
+  const uint32_t protocol = group_->protocol();
+  if (protocol < kProtocolMirroredQueues) return;
+  const uint32_t version = protocol >= kProtocolBalances ? queue::Machine::kBalanceVersion : 2;
+  if (std::max(upgraded_to_, machine_->version()) >= version) return;
+  upgraded_to_ = version;
+  batch_.insert(batch_.begin(),
+                Proposal{.payload = PackCommand(queue::Upgrade{version}), .origin = {}});
 }
 
 void QueueLeader::ProposeBatch() {
-  if (machine_->config().expires) UpgradeFirst();
+  if (machine_->config().expires || group_->protocol() >= kProtocolBalances) UpgradeFirst();
   size_t from = 0;
   size_t count = batch_.size();
   while (from < batch_.size()) {
@@ -303,6 +304,7 @@ std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
     if (time && (!next || *time < *next)) next = time;
   };
   consider(unclaimed_at_);
+  if (fates_ != nullptr) consider(fates_->due);
   if (vacancy_) consider(vacancy_->check_at);
   for (const auto& [node, at] : detach_at_) consider(at);
   if (const std::optional<queue::Time> due = machine_->NextDeadline(); due && !tick_under_way_) {
@@ -323,6 +325,7 @@ void QueueLeader::OnDeadline() {
     SuspectUnclaimed();
   }
   DetachFenced();
+  if (fates_ != nullptr && fates_->due <= now) ProposeFates();
   if (vacancy_ && vacancy_->check_at <= now) ReportIfAbandoned();
   const std::optional<queue::Time> due = machine_->NextDeadline();
   if (!due || due->value() > now.value() || tick_under_way_) return;

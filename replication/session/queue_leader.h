@@ -116,6 +116,10 @@ class QueueLeader {
     Asker asker;
     queue::MessageView message;
   };
+  struct PendingFates {
+    raft::LogTime due;
+    queue::Fates fates = {};
+  };
 
   // queue_leader.cc: commands of sessions, proposals, time.
   void LetAttach(NodeId from, SessionCommand&& command, const queue::AttachSession& attach);
@@ -146,6 +150,13 @@ class QueueLeader {
   void Settle(raft::EntryId id, const queue::Command& command, const queue::Effects& effects);
   void PumpDeadLetters();
   void RequestDeadLetters(size_t letters_max);
+
+  // queue_leader_balance.cc: discarded messages.
+  void ReportDiscards(const queue::Command& command, const queue::Effects& effects);
+  bool ShowDiscard(const queue::Discard& discard);
+  void PumpDiscards();
+  void CollectFates(const queue::Fates& fates);
+  void ProposeFates();
 
   // queue_leader_requests.cc: requests.
   void Answer(const Asker& asker, Reply reply);
@@ -181,7 +192,7 @@ class QueueLeader {
   // Proposed requests that expect an answer, and the proposed Tick. Ordered by index.
   base::Ring<UnderWay> under_way_;
   bool tick_under_way_ = false;
-  bool has_upgraded_ = false;  // This leader has added an Upgrade to a batch.
+  uint32_t upgraded_to_ = 0;  // The version of the last Upgrade that this leader has added.
   // When to repeat failed housekeeping commands and reads, and to offer dead letters again.
   std::optional<raft::LogTime> retry_at_;
   // When to suspect the sessions of the previous leader that have not attached to this one.
@@ -208,7 +219,9 @@ class QueueLeader {
   raft::Index proposed_;  // The last entries.
   raft::Index applied_;
   base::Ring<Peek> peeks_;
-  bool is_removed_ = false;  // An applied entry has deleted the queue.
+  std::vector<queue::Discard> unread_discards_;  // QueueEvents wants their contents.
+  std::unique_ptr<PendingFates> fates_;          // Not proposed yet. Null if there are none.
+  bool is_removed_ = false;                      // An applied entry has deleted the queue.
 
   // Reused to avoid allocations.
   QueueEntry entry_;

@@ -38,7 +38,7 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
   if (is_removed_) return Settle(entry.id, command, effects);
   is_removed_ = effects.remove == queue::RemoveResult::kRemoved;
   if (std::holds_alternative<queue::Publish>(command) &&
-      !(effects.deliveries.empty() && effects.dead_letters.empty())) {
+      !(effects.deliveries.empty() && effects.dead_letters.empty() && effects.discarded.empty())) {
     // Most deliveries contain messages that were just published.
     reader_.Put(entry.id.index, entry.payload);
   }
@@ -64,6 +64,7 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
   for (const queue::SessionEvent& event : effects.sessions) NotifySession(event, command);
   PassOnDeadLetters(effects);
   ReportUse(command, effects);
+  ReportDiscards(command, effects);
   Settle(entry.id, command, effects);
   sessions_.Pump(reader_);
   PumpDeadLetters();
@@ -274,10 +275,12 @@ void QueueLeader::AddClaims(base::IntervalSet* claims) const {
   };
   for (const queue::DeadLetter& letter : dead_letters_) claim(letter.position);
   for (const Peek& peek : peeks_) claim(peek.message.position);
+  for (const queue::Discard& each : unread_discards_) claim(each.position);
 }
 
 bool QueueLeader::HasClaims() const {
-  return !dead_letters_.empty() || !peeks_.empty() || sessions_.HasClaims();
+  return !dead_letters_.empty() || !peeks_.empty() || !unread_discards_.empty() ||
+         sessions_.HasClaims();
 }
 
 void QueueLeader::PumpDeadLetters() {
@@ -343,6 +346,7 @@ void QueueLeader::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::En
   };
   if (!reader_.OnRead(tag, entries, is_live)) return;
   sessions_.PumpWaiting(reader_);
+  PumpDiscards();
   PumpDeadLetters();
   PumpPeeks();
 }

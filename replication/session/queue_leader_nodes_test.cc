@@ -128,6 +128,7 @@ TEST_F(QueueLeaderTest, ANewExpiryBeginsWithItsConfiguration) {
 }
 
 TEST_F(QueueLeaderTest, AQueueIsUpgradedWhenItNeedsTheNewRulesAndAllNodesHaveThem) {
+  group_.cluster_protocol = kProtocolTenants;
   Attach(1);
   EXPECT_EQ(replica_.machine().version(), 1u);
   group_.cluster_protocol = kProtocolUpgradingMachines;
@@ -150,6 +151,13 @@ TEST_F(QueueLeaderTest, AQueueIsUpgradedWhenItNeedsTheNewRulesAndAllNodesHaveThe
   }
   EXPECT_EQ(replica_.machine().version(), 2u);
   EXPECT_EQ(group_.log.size(), before + 3);
+
+  group_.cluster_protocol = kProtocolBalances;
+  Say(PublishOf(Stamp(1, 4), {"c"}));
+  group_.Commit(replica_);
+  ASSERT_NE(replica_.machine().GetBalance(), nullptr);
+  EXPECT_EQ(replica_.machine().GetBalance()->in[queue::Arrival::kInitial], 3u);
+  EXPECT_EQ(replica_.machine().GetBalance()->in[queue::Arrival::kPublished], 1u);
 }
 
 TEST_F(QueueLeaderTest, TicksAreProposedOneAtATimeWhenDue) {

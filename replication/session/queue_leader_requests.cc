@@ -220,6 +220,7 @@ void QueueLeader::PumpPeeks() {
 }
 
 void QueueLeader::ConfirmDeadLetters(queue::ConfirmDeadLetters answers) {
+  CollectFates(std::exchange(answers.fates, {}));
   if (answers.confirmed.empty() && answers.refused.empty()) return;
   Housekeep(std::move(answers));
 }

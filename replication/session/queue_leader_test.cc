@@ -18,7 +18,7 @@ TEST_F(QueueLeaderTest, PublishIsAnsweredWhenApplied) {
   Say(PublishOf(Stamp(1, 1), {"a", "b"}));
   replica_.Flush();
   EXPECT_TRUE(group_.Take<Outcome>().empty());
-  EXPECT_EQ(group_.log.size(), 2u);
+  EXPECT_EQ(group_.log.size(), 3u);  // With the Upgrade.
   group_.Commit(replica_);
   const std::vector<Outcome> outcomes = group_.Take<Outcome>();
   ASSERT_EQ(outcomes.size(), 1u);
@@ -43,7 +43,7 @@ TEST_F(QueueLeaderTest, CommandOutOfOrderIsReportedOnce) {
   Say(PublishOf(Stamp(1, 2), {"b"}));
   Say(PublishOf(Stamp(1, 3), {"c"}));
   replica_.Flush();
-  EXPECT_EQ(group_.log.size(), 1u);
+  EXPECT_EQ(group_.log.size(), 2u);
   const std::vector<SessionRefused> refused = group_.Take<SessionRefused>();
   ASSERT_EQ(refused.size(), 1u);
   EXPECT_EQ(refused[0].why, SessionRefusal::kGap);
@@ -92,7 +92,7 @@ TEST_F(QueueLeaderTest, DamagedOrForeignCommandsAreRefused) {
   const std::vector<SessionRefused> refused = group_.Take<SessionRefused>();
   ASSERT_EQ(refused.size(), 4u);
   for (const SessionRefused& each : refused) EXPECT_EQ(each.why, SessionRefusal::kDamaged);
-  EXPECT_EQ(group_.log.size(), 1u);
+  EXPECT_EQ(group_.log.size(), 2u);
 }
 
 TEST_F(QueueLeaderTest, BusyGroupExpectsTheSameNumberAgain) {

@@ -11,7 +11,8 @@ namespace {
 using Run = base::IntervalSet::Run;
 
 bool IsForGood(queue::Verdict verdict) {
-  return verdict == queue::Verdict::kSettle || verdict == queue::Verdict::kDeadLetter;
+  return verdict == queue::Verdict::kSettle || verdict == queue::Verdict::kSent ||
+         verdict == queue::Verdict::kDeadLetter;
 }
 
 // Calls `each` for the parts of `set` within [first, last].

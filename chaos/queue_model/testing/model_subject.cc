@@ -30,6 +30,7 @@ class ModelSubject : public Subject {
     return model_.LivePositionsIn(entry);
   }
   queue::Counts GetCounts() const override { return model_.GetCounts(); }
+  std::optional<Balance> GetBalance() const override { return model_.GetBalance(); }
   std::vector<queue::ConsumerView> ListConsumers() const override { return model_.ListConsumers(); }
   std::vector<queue::SessionView> ListSessions() const override { return model_.ListSessions(); }
   std::vector<queue::MessageView> ListMessages(const queue::ListRequest& request) const override {
