@@ -1,5 +1,6 @@
 warren_add_folders(
-  ports messages limits routing topology access publishing consuming clients queues streams copies catalog sites dead_letters testing events)
+  ports messages limits routing topology access accounting publishing consuming clients queues streams copies catalog sites
+  dead_letters testing events)
 
 warren_library(
   NAME broker
@@ -14,6 +15,7 @@ warren_library(
     catalog_changes.cc
     bootstrap_check.cc
     ineffective_settings.cc
+    loss_events.cc
     lost_nodes.cc
     majority_recovery.cc
     maintenance.cc
@@ -32,7 +34,7 @@ warren_library(
     trace_route.cc
     vhost_defaults.cc
   DEPS
-    warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
+    warren::broker_accounting warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
     warren::broker_sites warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
 

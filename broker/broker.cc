@@ -303,6 +303,7 @@ Totals Broker::Collect() {
 Totals Broker::Collect(const QueueSums& of_queues) {
   Totals totals;
   totals.of_queues = of_queues;
+  totals.discarded = losses().discarded();
   totals.nodes = ListMembers().size();
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });

@@ -157,6 +157,7 @@ class Broker {
   // ---- Operations on queues: requests.cc
 
   // Returns the number of purged messages.
+  LossLedger& losses() { return core_->shared().losses; }
   absl::StatusOr<uint64_t> PurgeQueue(const QueuePointer& queue);
   absl::StatusOr<uint64_t> DeleteQueue(const QueuePointer& queue, DeleteConditions conditions,
                                        const std::string& acting_user = "");

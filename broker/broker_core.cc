@@ -38,6 +38,7 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
   shared_.catalog = &catalog_;
   shared_.reconciler = &queues_;
   shared_.clock = platform.clock;
+  shared_.losses.Begin(platform.clock);
   shared_.quotas.context().clock = platform.clock;
   const TopologyFn topology = [this] { return publisher_.Get(); };
   shared_.authenticator = std::make_unique<Authenticator>(
@@ -111,6 +112,7 @@ void BrokerCore::BeginQueues(std::function<void()> started) {
                                        .node = shared_.node,
                                        .shard = &shard,
                                        .remember = config_.cluster.remember});
+                       shards_[catalog_.shard()]->BeginFollowingCatalog();
                        queues_.Begin({.catalog = &catalog_,
                                       .node = shared_.node,
                                       .shard = &shard,
@@ -120,6 +122,7 @@ void BrokerCore::BeginQueues(std::function<void()> started) {
                                       .check_owner = check_owner,
                                       .started = started,
                                       .is_superseded = config_.cluster.is_superseded,
+                                      .losses = &shared_.losses,
                                       .planted_bug = config_.planted_bug});
                      });
 }

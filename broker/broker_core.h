@@ -106,6 +106,20 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages) override {
     HomeOf(group).OnDeliveryLimit(group, messages);
   }
+  uint64_t OnDiscarded(replication::GroupId group, queue::Departure why,
+                       uint64_t messages) override {
+    return HomeOf(group).OnDiscarded(group, why, messages);
+  }
+  bool MayReadDiscarded(replication::GroupId group, uint64_t bytes) override {
+    return HomeOf(group).MayReadDiscarded(group, bytes);
+  }
+  void OnDiscardedContent(replication::GroupId group, queue::Departure why,
+                          const base::Bytes& content) override {
+    HomeOf(group).OnDiscardedContent(group, why, content);
+  }
+  void OnDeleted(replication::GroupId group, uint64_t messages, bool has_expired) override {
+    HomeOf(group).OnDeleted(group, messages, has_expired);
+  }
   void OnUnused(replication::GroupId group) override { HomeOf(group).OnUnused(group); }
   replication::FailoverRules FailoverRulesOf(replication::GroupId group) const override {
     return HomeOf(group).FailoverRulesOf(group);

@@ -316,7 +316,7 @@ TEST_F(BrokerTest, AutomaticDeadLetterCyclesEnd) {
            {"x-message-ttl", int64_t{1}}});
   client.Publish("", "q", "turns");
   EXPECT_TRUE(Await([&] { return broker_->Collect().counters.dead_letters_unroutable == 1; }));
-  EXPECT_EQ(broker_->Collect().counters.dead_lettered_expired, 1u);
+  EXPECT_EQ(broker_->losses().deaths().classic[1].Sum(), 1u);
 }
 
 TEST_F(BrokerTest, RepliesReachAnotherShard) {

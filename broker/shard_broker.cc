@@ -8,6 +8,7 @@
 
 #include "broker/cluster_name.h"
 #include "broker/ineffective_settings.h"
+#include "broker/loss_events.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/availability.h"
 #include "broker/publishing/reply_to.h"
@@ -167,7 +168,8 @@ ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
                 .clock = shared->clock,
                 .events = event_publisher_.connections(),
                 .logger = shared->logger,
-                .logins = &shared->logins}),
+                .logins = &shared->logins,
+                .ledger = &shared->losses}),
       replies_(std::make_unique<Replies>(this)),
       recorder_(std::make_unique<History>(shared)),
       client_config_(shared->config->clients),
@@ -184,7 +186,7 @@ void ShardBroker::Begin(Shard* shard) {
   QueueHandleConfig handles = shared_->config->handles;
   handles_ = std::make_unique<SessionHandles>(
       handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-      streams::HandleMaker(shared_->random(), shared_->config->planted_bug));
+      streams::HandleMaker(shared_->random(), shared_->config->planted_bug, &shared_->losses));
   directory_ = std::make_unique<CatalogDirectory>(
       CatalogDirectory::Platform{.node = shared_->node,
                                  .shard = shard,
@@ -232,6 +234,7 @@ void ShardBroker::BeginClients() {
   platform_.handles = handles_.get();
   platform_.authenticator = shared_->authenticator.get();
   platform_.access = &access_;
+  platform_.losses = &shared_->losses;
   platform_.unfinished = &unfinished_;
   platform_.exchange_watchers = &exchange_watchers_;
   platform_.latencies = &latencies_;
@@ -416,12 +419,20 @@ void ShardBroker::BeginNodeTasks() {
 
 // ---- The catalog --------------------------------------------------------------------------------
 
+void ShardBroker::BeginFollowingCatalog() {
+  followed_ = topology_->Current();
+  followed_->ForEachVhost(
+      [this](const VhostView& vhost) { shared_->losses.Open(vhost.record().name); });
+}
+
 void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
   members_->FollowProtocol();
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
   RefuseConfirmsOfLostQueues(changes);
   FollowQuotas(changes);
+  FollowLosses(*before, shared_->catalog->catalog()->state(), changes,
+               {platform_.node, platform_.incarnation}, &shared_->losses);
   sites_->OnChanges(changes);
   if (before->site().role != followed_->site().role) {
     OnAllShards([](ShardBroker& each) { each.FollowSite(); });
@@ -491,6 +502,7 @@ void ShardBroker::OnQueues(std::vector<QueueNews> news) {
         old != nullptr && (each.gone || old != each.queue))
       quota_meter_->ChargeUntilFreed(old);
     if (each.gone) {
+      CountMessagesOfGone(*each.queue);
       queues_.erase(group);
       if (each.queue->dead_letter.enabled) ending_queues_[group] = each.queue;
     } else {

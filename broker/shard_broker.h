@@ -20,6 +20,7 @@
 
 #include "base/logging.h"
 #include "broker/access/access_cache.h"
+#include "broker/accounting/loss_ledger.h"
 #include "broker/catalog/catalog_directory.h"
 #include "broker/catalog/cluster_state_monitor.h"
 #include "broker/catalog/member_replacer.h"
@@ -84,6 +85,7 @@ struct SharedState {
   std::vector<ShardBroker*> shards;  // By number.
   ConnectionCounts counts;
   VhostQuotas quotas;
+  LossLedger losses;
   LoginThrottle logins;
   ReplyConsumers replies;
   AlarmState alarms;
@@ -141,6 +143,7 @@ class ShardBroker {
   // Starts publishing dead letters. Call when the catalog and the groups are reconciled.
   void BeginDeadLetters();
   void OnQueues(std::vector<QueueNews> news);
+  void BeginFollowingCatalog();  // Call on the catalog's shard, before FollowCatalog().
   // Call on the catalog's shard with all changes, before the changes are confirmed.
   void FollowCatalog(std::span<const cluster::Change> changes);
   // Deletes the exclusive queues of a connection of this shard, unless it is open.
@@ -180,6 +183,11 @@ class ShardBroker {
   // Events of this shard's groups. They are processed later.
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters);
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
+  uint64_t OnDiscarded(replication::GroupId group, queue::Departure why, uint64_t messages);
+  bool MayReadDiscarded(replication::GroupId group, uint64_t bytes);
+  void OnDiscardedContent(replication::GroupId group, queue::Departure why,
+                          const base::Bytes& content);
+  void OnDeleted(replication::GroupId group, uint64_t messages, bool has_expired);
   void OnUnused(replication::GroupId group);
   bool PostponesTicks(replication::GroupId group) const;
   void OnExpired(replication::GroupId group);
@@ -193,6 +201,7 @@ class ShardBroker {
   std::shared_ptr<const cluster::Queue> FindQueue(replication::GroupId group) const;
   std::shared_ptr<const cluster::Queue> FindQueueOrEnding(replication::GroupId group) const;
   bool HasLettersToHandOver();
+  void CountMessagesOfGone(const cluster::Queue& queue);
   void LeaveEndingQueues(const std::vector<cluster::Change>& changes);
   void DropLettersOf(const std::string& deleted_vhost);
   void OnReply(const ReplyAddress& address, const base::Bytes& content);

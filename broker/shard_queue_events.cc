@@ -44,6 +44,23 @@ bool SendsLettersOnce(const QueuePointer& queue) {
   return queue != nullptr && queue->config.dead_letter == queue::DeadLetterStrategy::kAtMostOnce;
 }
 
+LossSite SiteOfDiscard(const cluster::Queue& queue, queue::Departure why) {
+  if (!queue::IsDeath(why)) return {queue.vhost, LossReason::kRefusedByQueue, queue.name};
+  return {.vhost = queue.vhost,
+          .reason = LossReasonOf(static_cast<queue::DeathReason>(why)),
+          .queue = queue.name,
+          .detail = NameOf(queue::Fate::kNoExchange)};
+}
+
+LossSite SiteOfDeletion(const cluster::Queue& queue, bool has_expired) {
+  return {.vhost = queue.vhost,
+          .reason = has_expired ? LossReason::kQueueExpired : LossReason::kQueueDeleted,
+          .queue = queue.name,
+          .detail = queue.owner         ? "exclusive"
+                    : queue.auto_delete ? "auto-delete"
+                                        : ""};
+}
+
 bool ReachesMajority(const Shard& shard) {
   int surplus = 0;
   shard.ForEachNode([&](replication::NodeId node, replication::NodeNews, replication::Incarnation) {
@@ -132,9 +149,57 @@ void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
                   {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
 }
 
+uint64_t ShardBroker::OnDiscarded(GroupId group, queue::Departure why, uint64_t messages) {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return 0;
+  if (queue::IsDeath(why)) {
+    shared_->losses.CountDeaths(*queue, queue::DeadLetterStrategy::kNone,
+                                static_cast<queue::DeathReason>(why), messages);
+  }
+  return shared_->losses.Count(SiteOfDiscard(*queue, why), messages);
+}
+
+bool ShardBroker::MayReadDiscarded(GroupId group, uint64_t bytes) {
+  const auto queue = FindQueue(group);
+  return queue != nullptr && shared_->losses.MayRead(queue->vhost, bytes);
+}
+
+void ShardBroker::OnDiscardedContent(GroupId group, queue::Departure why,
+                                     const base::Bytes& content) {
+  if (const auto queue = FindQueue(group))
+    shared_->losses.NameStored(SiteOfDiscard(*queue, why), content);
+}
+
+// A site that serves no clients deletes its durable queues to replace them by copies.
+void ShardBroker::OnDeleted(GroupId group, uint64_t messages, bool has_expired) {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr || queue->copy_of) return;
+  if (queue->is_on_disk() && !queue->owner && !topology_->Current()->site().ServesClients()) return;
+  shared_->losses.Record(SiteOfDeletion(*queue, has_expired), {.messages = messages});
+}
+
+// For a queue that ends without a queue::Remove, such as an exclusive one. Its dead letters still
+// leave.
+void ShardBroker::CountMessagesOfGone(const cluster::Queue& queue) {
+  const replication::Group* const group = shard_->Find(queue.group);
+  const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
+  if (type == nullptr || !group->leads()) return;
+  const queue::Counts counts = type->counts(*group->machine());
+  const uint64_t messages = counts.total() + counts.delayed - counts.dead_letters;
+  if (queue.group < cluster::kFirstProvisionalGroup) return OnDeleted(queue.group, messages, false);
+  // A merge after a partition adopts such a group, or moves its messages, unless it is exclusive.
+  if (!queue.owner || messages == 0) return;
+  constexpr absl::Duration kAdoptedWithin = absl::Seconds(5);
+  shard_->CallAt(shard_->Now() + kAdoptedWithin, [this, queue, messages] {
+    if (shard_->Find(queue.group) == nullptr)
+      shared_->losses.Record(SiteOfDeletion(queue, false), {.messages = messages});
+  });
+}
+
 void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
   const auto queue = FindQueue(group);
   if (queue == nullptr) return;
+  shared_->losses.Note({queue->vhost, Recurrences::kPoison, queue->name}, messages);
   logger_.Warning("queue.delivery_limit_reached",
                   {{"queue", queue->name},
                    {"vhost", queue->vhost},
@@ -222,6 +287,7 @@ void ShardBroker::BeginDeadLetters() {
        .now = [this] { return shard_->Now(); },
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
        .logger = logger_,
+       .losses = &shared_->losses,
        .quotas = &shared_->quotas,
        .directory = directory_.get(),
        .keep_until_measured =

@@ -5,6 +5,7 @@
 
 #include "broker/catalog/queue_types.h"
 #include "broker/shard_broker.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 
@@ -170,6 +171,15 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     if (row.serves) {
       row.oldest_age = AgeOf(*group, row.counts.oldest_ready);
       row.oldest_unacknowledged_age = AgeOf(*group, row.counts.oldest_leased);
+      row.idle_for = AgeOf(*group, queue::Time(group->last_applied().time.value()));
+      if (const queue::Balance* const balance = type->balance(*group->machine())) {
+        row.balance = *balance;
+      } else if (!row.stream && !queue->copy_of && !IsReplaying(*group) &&
+                 shard_->protocol() >= replication::kProtocolBalances) {
+        // Its next entry upgrades the queue.
+        row.balance.emplace().in[queue::Arrival::kInitial] =
+            row.counts.total() + row.counts.delayed;
+      }
     }
     if (row.serves && queue->is_replicated() && !queue->traits().is_always_replicated)
       row.synchronised = SynchronisedFollowers(*group, *shard_);

@@ -12,6 +12,7 @@
 #include "broker/ports/rows.h"
 #include "broker/ports/stream_status.h"
 #include "cluster/catalog/records.h"
+#include "queue/balance.h"
 #include "queue/inspection.h"
 
 namespace warren::broker {
@@ -63,6 +64,7 @@ struct Totals {
   Counters counters;
   ProtocolCounters by_protocol;  // The parts of `counters`.
   QueueSums of_queues;
+  uint64_t discarded = 0;  // See LossLedger::discarded().
 
   uint64_t timeout_factor = 1;  // See replication::LivenessConfig::timeout_factor.
   uint64_t elections = 0;       // Won since the start; see replication::GroupPorts::OnElected().
@@ -102,6 +104,9 @@ struct QueueRow {
   uint64_t memory_bytes = 0;  // The state of the queue; with its messages if it is in memory.
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.
   absl::Duration oldest_unacknowledged_age;  // Since its delivery; zero if there is none.
+  // Unset for a stream, and until all nodes support it. `since` is 0 if nothing has happened since.
+  std::optional<queue::Balance> balance{};
+  absl::Duration idle_for{};  // Since the last entry of its log.
   LogPositions log;
   std::optional<StreamStatus> stream;  // Set if this node has a replica of a stream.
 };

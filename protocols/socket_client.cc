@@ -111,6 +111,7 @@ void SocketClient::OnDeadline(base::MonotonicTime now) {
   if (std::exchange(has_heard_, false) || !WantsToRead()) {
     missed_checks_ = 0;
   } else if (++missed_checks_ >= 4) {  // Two intervals.
+    platform().registry->OnCutOff(*this, "missed heartbeats");
     OnHeartbeatsMissed();
   }
 }

@@ -76,6 +76,7 @@ warren_library(
     monitoring/monitoring_server.cc
     monitoring/node_metrics.cc
     monitoring/object_metrics.cc
+    monitoring/balance_metrics.cc
     monitoring/quota_metrics.cc
     monitoring/standby_metrics.cc
     monitoring/statsd_exporter.cc

@@ -20,6 +20,7 @@
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_states.h"
 #include "broker/ports/directory.h"
+#include "broker/ports/loss_sink.h"
 #include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
 #include "cluster/placement/placement.h"
@@ -97,6 +98,7 @@ class QueueReconciler final : public CatalogListener {
     // Called once at the end of the start, successful or not.
     std::function<void()> started;
     std::function<bool()> is_superseded{};  // See BrokerConfig::Cluster. May be empty.
+    LossSink* losses = nullptr;             // May be null.
     PlantedBug planted_bug = PlantedBug::kNone;
   };
   void Begin(Platform platform);

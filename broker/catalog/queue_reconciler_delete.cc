@@ -88,6 +88,17 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
   const bool keeps_all = conditions.if_no_messages ||
                          (conditions.if_empty && queue->type == cluster::QueueType::kQuorum);
   const uint32_t protocol = platform_.shard->protocol();
+  // The answer of a stream has no count. The leader of another queue counts its messages itself.
+  const auto in_stream = std::make_shared<uint64_t>(0);
+  if (queue->traits().is_stream && !queue->copy_of &&
+      platform_.catalog->catalog()->state().site()->ServesClients()) {
+    platform_.shard->Ask(
+        queue->group, queue->members, replication::GetStats(), kDeleteTimeout,
+        [in_stream](const replication::Reply& reply) {
+          if (const auto* stats = std::get_if<replication::QueueStats>(&reply.answer))
+            *in_stream = stats->counts.ready;
+        });
+  }
   platform_.shard->Ask(
       queue->group, queue->members,
       queue::Remove{
@@ -96,13 +107,17 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
           .if_no_messages = keeps_all && protocol >= replication::kProtocolMirroredQueues,
           .if_expired = conditions.if_expired && protocol >= replication::kProtocolTenants},
       is_conditional ? kConditionalDeleteTimeout : kDeleteTimeout,
-      [this, queue, is_conditional, acting_user, history = std::move(history),
+      [this, queue, is_conditional, acting_user, in_stream, history = std::move(history),
        done = std::move(done)](const replication::Reply& reply) mutable {
         const auto* const counted = std::get_if<replication::Counted>(&reply.answer);
         std::optional<uint64_t> messages = counted == nullptr ? 0 : counted->messages;
         switch (reply.code) {
           case absl::StatusCode::kOk:
             ++stats_.deleted;
+            if (platform_.losses != nullptr) {
+              platform_.losses->Record({queue->vhost, LossReason::kQueueDeleted, queue->name},
+                                       {.user = acting_user, .messages = *in_stream});
+            }
             queues_.Begin(queue->group, QueueStates::DeletingRecord{});
             break;
           // The group publishes its last dead letters, and then ends by the record's tombstone.

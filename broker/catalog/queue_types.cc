@@ -6,6 +6,7 @@
 #include "broker/streams/copied_stream.h"
 #include "broker/streams/replica.h"
 #include "replication/session/queue_replica.h"
+#include "standby/copied_queue.h"
 
 namespace warren::broker {
 namespace {
@@ -27,6 +28,7 @@ constexpr QueueMachineType kStreamType = {
     .kind = GroupKind::kStream,
     .initial_state = &streams::Replica::InitialState,
     .counts = [](const StateMachine& machine) { return StreamOf(machine).GetCounts(); },
+    .balance = [](const StateMachine&) -> const queue::Balance* { return nullptr; },
     .memory_bytes = [](const StateMachine& machine) { return StreamOf(machine).MemoryBytes(); },
     .config = [](const StateMachine& machine) -> const queue::QueueConfig& {
       return StreamOf(machine).config();
@@ -40,6 +42,8 @@ constexpr QueueMachineType kQueueType = {
     .kind = GroupKind::kQueue,
     .initial_state = &QueueReplica::InitialState,
     .counts = [](const StateMachine& machine) { return ReplicaOf(machine).machine().GetCounts(); },
+    .balance =
+        [](const StateMachine& machine) { return ReplicaOf(machine).machine().GetBalance(); },
     .memory_bytes =
         [](const StateMachine& machine) { return ReplicaOf(machine).machine().MemoryBytes(); },
     .config = [](const StateMachine& machine) -> const queue::QueueConfig& {
@@ -67,6 +71,10 @@ constexpr QueueMachineType kCopyType = {
         [](const StateMachine& machine) {
           return static_cast<const CopyReplica&>(machine).GetCounts();
         },
+    .balance = [](const StateMachine& machine) -> const queue::Balance* {
+      if (kKind != GroupKind::kQueueCopy) return nullptr;
+      return static_cast<const standby::CopiedQueue&>(CopyIn(machine)).machine().GetBalance();
+    },
     .memory_bytes = [](const StateMachine& machine) { return CopyIn(machine).MemoryBytes(); },
     .config = [](const StateMachine& machine) -> const queue::QueueConfig& {
       return CopyIn(machine).config();

@@ -22,6 +22,7 @@ struct QueueMachineType {
   // Returns the initial state of a new queue. Requires: config.Validate().ok().
   std::string (*initial_state)(const queue::QueueConfig& config);
   queue::Counts (*counts)(const replication::StateMachine& machine);
+  const queue::Balance* (*balance)(const replication::StateMachine& machine);  // May return null.
   size_t (*memory_bytes)(const replication::StateMachine& machine);  // Without the messages.
   const queue::QueueConfig& (*config)(const replication::StateMachine& machine);
   std::optional<StreamStatus> (*stream_status)(const replication::StateMachine& machine);

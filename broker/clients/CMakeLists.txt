@@ -3,7 +3,7 @@ warren_library(
   SOURCES client_blocking.cc client_channel.cc client_context.cc client_list.cc client_quota.cc declarer.cc
     eviction.cc exchange_watchers.cc stream_selection.cc super_streams.cc transactions.cc unfinished_bodies.cc
   DEPS
-    warren::broker_access warren::broker_events warren::broker_limits warren::catalog warren::consuming
+    warren::broker_access warren::broker_events warren::broker_accounting warren::broker_limits warren::catalog warren::consuming
     warren::publishing absl::btree absl::flat_hash_map absl::strings fmt::fmt)
 
 warren_test(

@@ -229,6 +229,10 @@ void ClientChannel::OnEnded(const Consumer& consumer, ConsumerEnd why) {
   const cluster::Queue& queue = *consumer.handle()->queue();
   ReportGone(consumer);
   if (consumer.is_cancelled()) return OnCancelled(consumer);
+  if (why == ConsumerEnd::kTimedOut) {
+    platform_.registry->OnCutOff(
+        client_, "its consumer of '" + queue.name + "' has timed out with unacknowledged messages");
+  }
   if (consumer.started()) return OnCancelledByBroker(consumer.tag(), why);
   ResultFn<Changed> done = std::exchange(consumer_changed_, nullptr);
   if (why == ConsumerEnd::kRefusedExclusive) return done(InExclusiveUse(queue));

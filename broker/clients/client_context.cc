@@ -493,6 +493,8 @@ void ClientContext::DropExclusiveQueues(ResultFn<Changed> done) {
 }
 
 void ClientContext::End(std::string_view reason) {
+  if (!is_leaving_ && !reason.empty() && Consumes())
+    platform_.registry->OnCutOff(*this, absl::StrCat("the connection ended: ", base::Text(reason)));
   BeginClosing();
   RemoveChannels();
   if (!base::IsPlanted<PlantedBug::kExclusiveQueueStays>(config().planted_bug)) {

@@ -6,7 +6,9 @@
 #include <variant>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 
+#include "base/text.h"
 #include "broker/access/principal.h"
 #include "cluster/access/fingerprint.h"
 #include "fmt/format.h"
@@ -236,6 +238,7 @@ void ClientList::ChannelsGone(const UserIdentity& user, uint32_t count) {
 
 void ClientList::OnLoginRefused(const Client& client, std::string_view user,
                                 std::string_view reason) {
+  NoteError(client, user, "its login was refused");
   platform_.logger.Warning("connection.login_refused",
                            {{"peer", ToText(client.peer())}, {"user", user}, {"why", reason}});
   platform_.events->OnLoginRefused(client, user, reason);
@@ -269,7 +272,37 @@ void ClientList::OnOpened(const Client& client) {
   platform_.events->OnOpened(client, platform_.clock->WallNow());
 }
 
+// Numbers differ between the attempts of one client, in its name and in its errors. But a client
+// that looks for several queues does not repeat itself.
+void ClientList::NoteError(const Client& client, std::string_view user, std::string_view error) {
+  // Links have no socket. Like the requests of operators, they report their errors themselves.
+  if (platform_.ledger == nullptr || client.peer().local_port == 0 || client.protocol().is_request)
+    return;
+  const auto without_digits = [](std::string text) {
+    std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+    return text;
+  };
+  const std::string name = NameOfClient(client);
+  const std::string subject = absl::StrCat(
+      name == client.peer().address ? name : without_digits(name), "\n", base::Text(user));
+  const std::string text(error.substr(0, Recurrences::kTextBytesMax));
+  const std::string detail =
+      text.starts_with("404") ? text : text.substr(0, 3) + without_digits(text);
+  platform_.ledger->Note({client.vhost(), Recurrences::kClientError, subject, detail}, 1,
+                         absl::StrCat(name, "\n", base::Text(user), "\n", text));
+}
+
+void ClientList::NoteError(const Client& client, const amqp::ReplyError& error) {
+  if (error.code == amqp::ReplyCode::kConnectionForced) return;  // That is not the client's fault.
+  NoteError(client, client.user(), absl::StrCat(static_cast<int>(error.code), " ", error.text));
+}
+
+void ClientList::OnCutOff(const Client& client, std::string_view reason) {
+  NoteError(client, client.user(), reason);
+}
+
 void ClientList::OnConnectionError(const Client& client, const amqp::ReplyError& error) {
+  NoteError(client, error);
   platform_.logger.Warning(ConnectionErrorEvent(error.code),
                            {{"peer", ToText(client.peer())},
                             {"connection", client.id()},
@@ -281,6 +314,7 @@ void ClientList::OnConnectionError(const Client& client, const amqp::ReplyError&
 
 void ClientList::OnChannelError(const Client& client, uint16_t channel,
                                 const amqp::ReplyError& error) {
+  NoteError(client, error);
   platform_.logger.Warning(ChannelErrorEvent(error.code),
                            {{"peer", ToText(client.peer())},
                             {"connection", client.id()},

@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/logging.h"
+#include "broker/accounting/loss_ledger.h"
 #include "broker/events/connection_events.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/connection_counts.h"
@@ -43,6 +44,7 @@ class ClientList final : public ClientRegistry {
     ConnectionEvents* events = nullptr;
     base::Logger logger;
     LoginThrottle* logins = nullptr;  // Null: logins are never delayed.
+    LossLedger* ledger = nullptr;     // May be null.
   };
   explicit ClientList(Platform platform) : platform_(std::move(platform)) {}
 
@@ -88,6 +90,7 @@ class ClientList final : public ClientRegistry {
   void OnConnectionError(const Client& client, const amqp::ReplyError& error) override;
   void OnChannelError(const Client& client, uint16_t channel,
                       const amqp::ReplyError& error) override;
+  void OnCutOff(const Client& client, std::string_view reason) override;
   void OnClosed(const Client& client, bool opened, std::string_view reason) override;
   void OnChannelOpened(const Client& client, uint16_t channel) override {
     platform_.events->OnChannelOpened(client, channel);
@@ -104,6 +107,8 @@ class ClientList final : public ClientRegistry {
   }
 
  private:
+  void NoteError(const Client& client, std::string_view user, std::string_view error);
+  void NoteError(const Client& client, const amqp::ReplyError& error);
   struct Entry {
     Client* client = nullptr;
     absl::Time since;

@@ -294,6 +294,14 @@ Refusal Declarer::CheckTarget(const Topology& topology, Kind source_kind, const 
 
 void Declarer::PurgeQueue(std::string name, ResultFn<MessagesGone> done) {
   done = AuditedOnQueue(client_, "queue.purged", name, std::move(done));
+  // The client may be gone by then.
+  done = [losses = client_.platform().losses, vhost = client_.vhost(), user = client_.user(), name,
+          done = std::move(done)](DirectoryResult<MessagesGone> result) mutable {
+    if (const auto* const gone = std::get_if<MessagesGone>(&result); gone && losses != nullptr)
+      losses->Record({vhost, LossReason::kPurged, name},
+                     {.user = user, .messages = gone->messages});
+    done(std::move(result));
+  };
   access_.WhenDecided([this, name = std::move(name)](
                           const Topology& topology) { return CheckRead(topology, name); },
                       WithQueue(std::move(done), [this](const QueuePointer& queue, auto answer) {

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
+
 #include "amqp/properties.h"
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/limits/fan_out.h"
@@ -15,23 +17,6 @@ namespace warren::broker {
 namespace {
 
 using replication::PublishOutcome;
-
-void Count(queue::DeathReason reason, Counters* counters) {
-  switch (reason) {
-    case queue::DeathReason::kRejected:
-      ++counters->dead_lettered_rejected;
-      return;
-    case queue::DeathReason::kExpired:
-      ++counters->dead_lettered_expired;
-      return;
-    case queue::DeathReason::kMaxLength:
-      ++counters->dead_lettered_maxlen;
-      return;
-    case queue::DeathReason::kDeliveryLimit:
-      ++counters->dead_lettered_delivery_limit;
-      return;
-  }
-}
 
 void Add(std::vector<queue::KeyRange>& ranges, queue::OrderKey key) {
   if (!ranges.empty() && ranges.back().last + 1 == key) {
@@ -314,40 +299,73 @@ bool DeadLetterPublisher::Publish(const Letter& letter) {
     return true;
   }
   Routed routed = Routed::kNowhere;
+  queue::Fate fate = queue::Fate::kUnroutable;
   if (queue != nullptr && IsMixed(*queue)) {
     cluster::Queue with_route = *queue;
     if (std::optional<base::Bytes> content = UnpackRoute(letter.dead.content, &with_route)) {
       Letter unpacked = letter;
       unpacked.dead.content = *std::move(content);
-      routed = Route(unpacked, with_route);
+      routed = Route(unpacked, with_route, &fate);
     }
   } else if (queue != nullptr) {
-    routed = Route(letter, *queue);
+    routed = Route(letter, *queue, &fate);
   }
   if (routed == Routed::kHeld) return false;
   if (routed == Routed::kPutAside) {
     PutAside(letter, queue);
+    if (!is_kept) ReportFate(letter.group, queue::Fate::kDeadLettered);  // To its waiting queue.
     return true;
   }
   // A queue with at-most-once keeps only the letters that wait for a quota. They too stay until
   // their targets have answered, but not if there is no target.
   const bool stays = is_kept && (routed == Routed::kSent || !IsAtMostOnce(queue.get()));
   // With confirms, a letter may be published several times, so it is counted when confirmed.
-  if (!stays) Count(letter.dead.letter.reason, platform_.counters);
+  const queue::DeathReason reason = letter.dead.letter.reason;
+  if (!stays && queue != nullptr) CountDeath(*queue, reason, /*is_kept=*/false);
   if (routed == Routed::kSent) return true;
   ++platform_.counters->dead_letters_unroutable;
   if (is_kept) Answer(letter.group, letter.dead.letter.key, !stays);
+  if (stays || queue == nullptr) return true;
+  ReportFate(letter.group, fate);
+  const LetterSource source = SourceOfLettersIn(*queue);
+  const LossSite lost{.vhost = queue->vhost,
+                      .reason = LossReasonOf(reason),
+                      .queue = source.name,
+                      .detail = NameOf(fate)};
+  if (platform_.losses->Count(lost, 1) > 0 && !IsMixed(*queue))
+    platform_.losses->NameStored(lost, letter.dead.content);
   return true;
 }
 
+void DeadLetterPublisher::CountDeath(const cluster::Queue& queue, queue::DeathReason reason,
+                                     bool is_kept) const {
+  using Strategy = queue::DeadLetterStrategy;
+  const bool is_once = !is_kept || IsAtMostOnce(&queue);
+  platform_.losses->CountDeaths(queue, is_once ? Strategy::kAtMostOnce : Strategy::kAtLeastOnce,
+                                reason, 1);
+}
+
+// A retry loop without a limit would otherwise look like work.
+void DeadLetterPublisher::NoteRetries(const cluster::Queue& queue, const Dead& dead) const {
+  constexpr uint64_t kManyDeaths = 10;
+  if (dead.deaths.entries().empty()) return;
+  const queue::Death& latest = dead.deaths.entries().front();
+  if (latest.reason == queue::DeathReason::kExpired || latest.count < kManyDeaths) return;
+  platform_.losses->Note({queue.vhost, Recurrences::kRetryRing, latest.queue}, 1,
+                         absl::StrCat(latest.count));
+}
+
 DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
-                                                       const cluster::Queue& queue) {
+                                                       const cluster::Queue& queue,
+                                                       queue::Fate* fate) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(queue.vhost);
+  *fate = queue.dead_letter.enabled ? queue::Fate::kMissingExchange : queue::Fate::kNoExchange;
   if (vhost == nullptr || !queue.dead_letter.enabled) return Routed::kNowhere;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
   if (exchange == nullptr)
     return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kHeld : Routed::kNowhere;
+  *fate = queue::Fate::kUnroutable;
   const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return Routed::kNowhere;
   if (route_steps_ > kRouteStepsPerTurn) return Routed::kPutAside;  // See Run().
@@ -359,6 +377,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
   const std::vector<std::string_view> keys(dead.keys.begin(), dead.keys.end());
   const std::string blind_keys = JoinKeys(dead.blind_keys);
   const queue::NewMessage message = NewMessageOf(*stored, *properties);
+  NoteRetries(queue, dead);
   RoutingResult routed = platform_.router->Route(*topology, *vhost, *exchange,
                                                  {.head = {.exchange = exchange->record().name,
                                                            .routing_key = dead.routing_key,
@@ -381,6 +400,7 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
     LogTooExpensive(platform_.logger, queue);
     return Routed::kNowhere;
   }
+  if (routed.queue_count() > 0) *fate = queue::Fate::kCycle;
   SkipTargets(dead.deaths, letter.dead.letter.reason, *topology, &routed);
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
     return Routed::kHeld;
@@ -542,7 +562,7 @@ void DeadLetterPublisher::SendAside(const QueuePointer& source, const QueuePoint
 }
 
 void DeadLetterPublisher::Return(const QueuePointer& source, Copy copy) {
-  if (!Resolve(copy.ticket, /*confirmed=*/false)) Send(source, std::move(copy));
+  if (!Resolve(copy.ticket, Result::kRefused)) Send(source, std::move(copy));
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,
@@ -562,19 +582,19 @@ Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& q
 // ---- Copies -------------------------------------------------------------------------------------
 
 void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed) {
-  const bool confirm = letter.dead.letter.confirm;
-  if (confirm) {
-    unconfirmed_[++last_letter_] = {.group = letter.group,
-                                    .key = letter.dead.letter.key,
-                                    .reason = letter.dead.letter.reason,
-                                    .copies = static_cast<uint32_t>(routed.queue_count()),
-                                    .failed = false};
-  }
+  unconfirmed_[++last_letter_] = {.group = letter.group,
+                                  .key = letter.dead.letter.key,
+                                  .reason = letter.dead.letter.reason,
+                                  .copies = static_cast<uint32_t>(routed.queue_count()),
+                                  .is_kept = letter.dead.letter.confirm};
+  const bool marks = platform_.topology()->settings().protocol >= replication::kProtocolBalances;
   for (const RoutedMessage& copy : routed.copies) {
+    queue::NewMessage message = copy.message;
+    message.is_dead_letter = marks && message.delay == 0;
     for (const QueuePointer* target : copy.queues) {
       const PublishTicket ticket(++last_ticket_);
-      if (confirm) letter_of_[last_ticket_] = last_letter_;
-      Send(*target, {.ticket = ticket, .message = copy.message, .content = copy.content});
+      letter_of_[last_ticket_] = last_letter_;
+      Send(*target, {.ticket = ticket, .message = message, .content = copy.content});
     }
   }
 }
@@ -583,7 +603,7 @@ void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
   const bool overflows =
       sender_.IsStuck(target->group) && ExceedsShare(sender_.waiting_bytes() + copy.content.size());
   if (!overflows) return sender_.Send(target, std::move(copy), QuotaOf(*target));
-  if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
+  if (!Resolve(copy.ticket, Result::kRefused)) Drop(*target, 1);
 }
 
 bool DeadLetterPublisher::MovesProtected(PublishTicket first, PublishTicket last) const {
@@ -592,7 +612,7 @@ bool DeadLetterPublisher::MovesProtected(PublishTicket first, PublishTicket last
     const auto number = letter_of_.find(ticket.value());
     if (number == letter_of_.end()) continue;
     const auto letter = unconfirmed_.find(number->second);
-    if (letter == unconfirmed_.end()) continue;
+    if (letter == unconfirmed_.end() || !letter->second.is_kept) continue;
     const auto source = platform_.find_queue(letter->second.group);
     if (source != nullptr && SourceOfLettersIn(*source).is_protected) return true;
   }
@@ -606,41 +626,59 @@ void DeadLetterPublisher::Drop(const cluster::Queue& target, uint64_t letters) {
       {{"queue", target.name}, {"vhost", target.vhost}, {"messages", letters}});
 }
 
-bool DeadLetterPublisher::Resolve(PublishTicket ticket, bool confirmed) {
+bool DeadLetterPublisher::Resolve(PublishTicket ticket, Result result) {
   const auto letter = letter_of_.extract(ticket.value());
   if (letter.empty()) return false;
   const auto found = unconfirmed_.find(letter.mapped());
   if (found == unconfirmed_.end()) return true;
-  Unconfirmed& each = found->second;
-  each.failed = each.failed || !confirmed;
-  if (--each.copies > 0) return true;
-  if (!each.failed && each.is_counted) Count(each.reason, platform_.counters);
-  Answer(each.group, each.key, !each.failed);
+  Unconfirmed& pending = found->second;
+  pending.failed |= result == Result::kRefused || result == Result::kUnknown;
+  pending.is_refused |= result == Result::kRefused || result == Result::kDropped;
+  pending.is_unknown |= result == Result::kUnknown;
+  if (--pending.copies > 0) return pending.is_kept;
+  const Unconfirmed done = pending;
   unconfirmed_.erase(found);
-  return true;
+  if (done.is_kept) Answer(done.group, done.key, !done.failed);
+  if (done.is_kept ? done.failed : done.is_unknown) return done.is_kept;
+  const QueuePointer source = platform_.find_queue(done.group);
+  if (source == nullptr) return done.is_kept;
+  if (done.is_kept && done.is_counted) CountDeath(*source, done.reason, /*is_kept=*/true);
+  if (done.is_kept && !IsAtMostOnce(source.get())) return true;  // The confirm tells its fate.
+  ReportFate(done.group,
+             done.is_refused ? queue::Fate::kTargetRefused : queue::Fate::kDeadLettered);
+  if (done.is_refused) {
+    const LetterSource origin = SourceOfLettersIn(*source);
+    platform_.losses->Record({.vhost = source->vhost,
+                              .reason = LossReasonOf(done.reason),
+                              .queue = origin.name,
+                              .detail = NameOf(queue::Fate::kTargetRefused)},
+                             {});
+  }
+  return done.is_kept;
 }
 
 void DeadLetterPublisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                                     PublishOutcome::Kind kind, queue::Refusal) {
   sender_.OnOutcome(first, last);
-  // Those with an unknown outcome may still arrive.
-  const bool is_refused = kind == PublishOutcome::Kind::kRefused;
-  if (letter_of_.empty() && !is_refused) return;
   // With at-most-once, a refusal is final, also for a letter that has waited.
   const auto is_final = [&](PublishTicket ticket) {
     const auto number = letter_of_.find(ticket.value());
-    if (!is_refused || number == letter_of_.end()) return false;
+    if (number == letter_of_.end()) return true;
     const auto letter = unconfirmed_.find(number->second);
     return letter != unconfirmed_.end() && letter->second.is_counted &&
-           IsAtMostOnce(platform_.find_queue(letter->second.group).get());
+           (!letter->second.is_kept ||
+            IsAtMostOnce(platform_.find_queue(letter->second.group).get()));
   };
   uint64_t dropped = 0;
   for (PublishTicket ticket = first; ticket <= last; ticket = ticket + 1) {
-    const bool is_dropped = is_final(ticket);
-    if (!Resolve(ticket, is_dropped || kind == PublishOutcome::Kind::kConfirmed) || is_dropped)
-      ++dropped;
+    Result result =
+        kind == PublishOutcome::Kind::kConfirmed ? Result::kConfirmed : Result::kUnknown;
+    if (kind == PublishOutcome::Kind::kRefused)
+      result = is_final(ticket) ? Result::kDropped : Result::kRefused;
+    Resolve(ticket, result);
+    if (result == Result::kDropped) ++dropped;
   }
-  if (is_refused && dropped > 0) Drop(*handle.queue(), dropped);
+  if (dropped > 0) Drop(*handle.queue(), dropped);
 }
 
 // ---- Confirms for the source queues -----------------------------------------------------------
@@ -648,6 +686,11 @@ void DeadLetterPublisher::OnOutcome(QueueHandle& handle, PublishTicket first, Pu
 void DeadLetterPublisher::Answer(GroupId group, queue::OrderKey key, bool confirmed) {
   queue::ConfirmDeadLetters& answers = answers_[group];
   Add(confirmed ? answers.confirmed : answers.refused, key);
+  WakeUp();
+}
+
+void DeadLetterPublisher::ReportFate(GroupId group, queue::Fate fate) {
+  ++answers_[group].fates[fate];
   WakeUp();
 }
 

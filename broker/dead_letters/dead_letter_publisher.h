@@ -17,6 +17,7 @@
 
 #include "base/logging.h"
 #include "base/monotonic_time.h"
+#include "broker/accounting/loss_ledger.h"
 #include "broker/dead_letters/copy_sender.h"
 #include "broker/dead_letters/death_headers.h"
 #include "broker/dead_letters/release.h"
@@ -81,6 +82,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     // Runs the task in a later turn of the shard.
     std::function<void(absl::AnyInvocable<void()>)> defer;
     base::Logger logger;
+    LossLedger* losses = nullptr;
     const VhostQuotas* quotas = nullptr;  // If it is null, the next two are not used.
     Directory* directory = nullptr;
     // Releases the charge when the queue's size includes the messages that were sent to it.
@@ -119,13 +121,16 @@ class DeadLetterPublisher final : public QueuePublisher {
     replication::DeadLetterWithContent dead;
     uint64_t answer_count = 0;  // Of `targets_`, when the letter arrived.
   };
-  struct Unconfirmed {  // An at-least-once letter whose copies are pending.
+  struct Unconfirmed {  // A letter whose copies are pending.
     GroupId group;
     queue::OrderKey key;
     queue::DeathReason reason = queue::DeathReason::kRejected;
     uint32_t copies = 0;  // Copies without an outcome.
     bool failed = false;
-    bool is_counted = true;  // False for a move to the waiting queue, which counts the letter.
+    bool is_counted = true;   // False for a move to the waiting queue, which counts the letter.
+    bool is_kept = true;      // By its queue, until it is confirmed.
+    bool is_refused = false;  // By a target, for good.
+    bool is_unknown = false;  // Whether a target has got it.
   };
   using Copy = CopySender::Copy;
 
@@ -135,7 +140,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   // Returns false if the letter must be held.
   bool Publish(const Letter& letter);
   enum class Routed : uint8_t { kSent, kNowhere, kHeld, kPutAside };
-  Routed Route(const Letter& letter, const cluster::Queue& queue);
+  // Sets `fate` for kNowhere.
+  Routed Route(const Letter& letter, const cluster::Queue& queue, queue::Fate* fate);
+  void NoteRetries(const cluster::Queue& queue, const Dead& dead) const;
   bool HasDelayedSwitchover(const Topology& topology);
   Routed SendWithinRates(const Letter& letter, const cluster::Queue& source,
                          const RoutingResult& routed);
@@ -155,8 +162,11 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool ExceedsShare(size_t bytes) const;  // For the bytes that are held or wait.
   // Counts and logs at-most-once dead letters that the queue has not accepted.
   void Drop(const cluster::Queue& target, uint64_t letters);
-  // Records the outcome of a copy. Returns false if its dead letter is at-most-once.
-  bool Resolve(PublishTicket ticket, bool confirmed);
+  // Records the outcome of a copy. Returns false unless its queue keeps the letter.
+  enum class Result : uint8_t { kConfirmed, kRefused, kDropped, kUnknown };
+  bool Resolve(PublishTicket ticket, Result result);
+  void CountDeath(const cluster::Queue& queue, queue::DeathReason reason, bool is_kept) const;
+  void ReportFate(GroupId group, queue::Fate fate);
   void Answer(GroupId group, queue::OrderKey key, bool confirmed);
   void SendAnswers();
 
@@ -177,7 +187,7 @@ class DeadLetterPublisher final : public QueuePublisher {
 
   uint64_t last_ticket_ = 0;
   uint64_t last_letter_ = 0;
-  absl::flat_hash_map<uint64_t, uint64_t> letter_of_;  // By ticket; only for at-least-once letters.
+  absl::flat_hash_map<uint64_t, uint64_t> letter_of_;  // By ticket.
   absl::flat_hash_map<uint64_t, Unconfirmed> unconfirmed_;
   CopySender sender_;
   const std::shared_ptr<uint64_t> reserved_bytes_ = std::make_shared<uint64_t>(0);

@@ -241,14 +241,14 @@ TEST_F(DeadLetterPublisherTest, QueueLearnsWhichDeadLettersWereConfirmed) {
   broker_.Pass(absl::Seconds(2));
   EXPECT_EQ(kept(), 1u);
   broker_.Pass(absl::Minutes(2));  // Several attempts fail.
-  EXPECT_EQ(broker_.counters.dead_lettered_expired, 0u);
+  EXPECT_EQ(broker_.losses.deaths().quorum[2].Sum(), 0u);
   client_.Call<amqp::ExchangeDeclareOk>(
       1, amqp::ExchangeDeclare{.exchange = "later", .type = "fanout"});
   client_.Call<amqp::QueueBindOk>(1, amqp::QueueBind{.queue = kTarget, .exchange = "later"});
   broker_.Pass(absl::Minutes(2));
   EXPECT_EQ(Get(kTarget)->body, "waits");
   EXPECT_EQ(kept(), 0u);
-  EXPECT_EQ(broker_.counters.dead_lettered_expired, 1u);
+  EXPECT_EQ(broker_.losses.deaths().quorum[2].Sum(), 1u);
 }
 
 TEST_F(DeadLetterPublisherTest, SiteThatHandsOverLeavesDeadLettersInTheirQueue) {

@@ -48,6 +48,9 @@ class ClientRegistry {
   virtual void OnConnectionError(const Client& client, const amqp::ReplyError& error) = 0;
   virtual void OnChannelError(const Client& client, uint16_t channel,
                               const amqp::ReplyError& error) = 0;
+  // A client has missed its heartbeats, or a consumer has left without a close. Precedes
+  // OnClosed().
+  virtual void OnCutOff(const Client&, std::string_view /*reason*/) {}
   // `opened`: the connection had been admitted. `reason`: for the log; empty after a regular close.
   virtual void OnClosed(const Client& client, bool opened, std::string_view reason) = 0;
   virtual void OnChannelOpened(const Client& client, uint16_t channel) = 0;

@@ -44,10 +44,6 @@ struct Counters {
   uint64_t acknowledged = 0;
   uint64_t rejected = 0;  // With basic.reject or basic.nack.
 
-  uint64_t dead_lettered_maxlen = 0;
-  uint64_t dead_lettered_rejected = 0;
-  uint64_t dead_lettered_expired = 0;
-  uint64_t dead_lettered_delivery_limit = 0;
   // Without a queue that accepts them: dropped, or kept to retry.
   uint64_t dead_letters_unroutable = 0;
 
@@ -63,9 +59,6 @@ struct Counters {
   uint64_t queues_declared = 0;  // Including existing ones.
   uint64_t queues_created = 0;
   uint64_t queues_deleted = 0;  // Removed from the catalog for any reason.
-
-  uint64_t bytes_in = 0;
-  uint64_t bytes_out = 0;
 
   // The error codes that clients of the stream protocol have received.
   uint64_t error_stream_does_not_exist = 0;
@@ -126,10 +119,6 @@ inline constexpr std::array kCounterNames = {
     CounterName{"get_empty", &Counters::get_empty},
     CounterName{"acknowledged", &Counters::acknowledged},
     CounterName{"rejected", &Counters::rejected},
-    CounterName{"dead_lettered_maxlen", &Counters::dead_lettered_maxlen},
-    CounterName{"dead_lettered_rejected", &Counters::dead_lettered_rejected},
-    CounterName{"dead_lettered_expired", &Counters::dead_lettered_expired},
-    CounterName{"dead_lettered_delivery_limit", &Counters::dead_lettered_delivery_limit},
     CounterName{"dead_letters_unroutable", &Counters::dead_letters_unroutable},
     CounterName{"own_messages_dropped", &Counters::own_messages_dropped},
     CounterName{"connections_opened", &Counters::connections_opened},
@@ -141,8 +130,6 @@ inline constexpr std::array kCounterNames = {
     CounterName{"queues_declared", &Counters::queues_declared},
     CounterName{"queues_created", &Counters::queues_created},
     CounterName{"queues_deleted", &Counters::queues_deleted},
-    CounterName{"bytes_in", &Counters::bytes_in},
-    CounterName{"bytes_out", &Counters::bytes_out},
     CounterName{"error_stream_does_not_exist", &Counters::error_stream_does_not_exist},
     CounterName{"error_subscription_id_already_exists",
                 &Counters::error_subscription_id_already_exists},

@@ -21,6 +21,7 @@
 #include "broker/ports/client_registry.h"
 #include "broker/ports/directory.h"
 #include "broker/ports/latencies.h"
+#include "broker/ports/loss_sink.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/planted_bug.h"
 #include "broker/ports/queue_handle.h"
@@ -110,6 +111,7 @@ struct ClientPlatform {
   MessageRouter* router = nullptr;
   AuditSink* audit = nullptr;  // Null: there is no audit log.
   Tracer* tracer = nullptr;    // Null: tracing is disabled.
+  LossSink* losses = nullptr;  // May be null.
   UnfinishedBodies* unfinished = nullptr;
   ExchangeWatchers* exchange_watchers = nullptr;
   Latencies* latencies = nullptr;

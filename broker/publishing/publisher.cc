@@ -129,7 +129,10 @@ Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMes
     return std::nullopt;
   }
   Count(message);
-  if (refusal) return refusal;
+  if (refusal) {
+    RecordLoss(message, LossReason::kRefused, refusal->text);
+    return refusal;
+  }
   // The tracer may fetch a newer topology, but the routes point into this one.
   const auto keep = exchange_.vhost->record().tracing ? topology : nullptr;
   const auto route = [&]() -> Refusal {
@@ -139,7 +142,22 @@ Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMes
     PublishReply(checked);
     return std::nullopt;
   };
-  return IsLimited() || !waiting_.empty() ? PublishWithinQuota(message, route) : route();
+  Refusal result = IsLimited() || !waiting_.empty() ? PublishWithinQuota(message, route) : route();
+  if (result) RecordLoss(message, LossReason::kRefused, result->text);
+  return result;
+}
+
+void Publisher::RecordLoss(const ClientMessage& message, LossReason reason,
+                           std::string_view detail) const {
+  if (sender_.platform->losses == nullptr) return;
+  sender_.platform->losses->Record({.vhost = sender_.client->vhost(),
+                                    .reason = reason,
+                                    .exchange = message.exchange,
+                                    .detail = detail},
+                                   {.exchange = message.exchange,
+                                    .routing_key = message.routing_key,
+                                    .properties = message.properties,
+                                    .client = sender_.client});
 }
 
 void Publisher::Count(const ClientMessage& message) {
@@ -290,6 +308,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
   if (queues == 0) {
     ++(message.mandatory ? counters.unroutable_returned : counters.unroutable_dropped);
     ++(message.mandatory ? traffic.unroutable_returned : traffic.unroutable_dropped);
+    RecordLoss(message, message.mandatory ? LossReason::kReturned : LossReason::kUnroutable, "");
   }
   if (kept != nullptr) {
     Keep(std::move(routed), message.mandatory, kept);
@@ -318,6 +337,7 @@ Refusal Publisher::RefuseUntilRestored(const ClientMessage& message) {
                                      "' in vhost '", sender_.client->vhost(),
                                      "' are being restored; publish the message again later"));
   }
+  RecordLoss(message, LossReason::kRefused, "its queues are being restored");
   const uint64_t number = confirms_.Begin(1);
   listener_->OnRefused(number, number, nullptr, queue::Refusal::kNone);
   confirms_.Resolve(number, number, /*took=*/false);
@@ -362,6 +382,10 @@ void Publisher::PublishReply(const Checked& checked) {
                                               .routing_key = message.routing_key,
                                               .properties = checked.StoredProperties(&changed)},
                                              message.body));
+  if (!sent) {
+    RecordLoss(message, message.mandatory ? LossReason::kReturned : LossReason::kUnroutable,
+               "the requester has gone");
+  }
   if (!sent && message.mandatory) Return(checked);
   if (!message.wants_confirm) return;
   confirms_.Begin(0);

@@ -182,6 +182,7 @@ class Publisher final : public QueuePublisher {
 
   // publisher.cc
   void Count(const ClientMessage& message);
+  void RecordLoss(const ClientMessage& message, LossReason reason, std::string_view detail) const;
   Refusal Check(const Topology& topology, Checked* checked);
   Refusal FindExchange(const Topology& topology, std::string_view name);
   Refusal Route(const Topology& topology, const Checked& checked,
@@ -199,6 +200,7 @@ class Publisher final : public QueuePublisher {
               base::BytesChain& content);
   void SendCommitted();
   void FinishCommit();
+  void RecordUnsent(const Waiting& waiting, std::string_view why) const;
   // publisher_quota.cc
   bool IsLimited() const { return sender_.quota != nullptr && sender_.quota->limits_publishers(); }
   Refusal PublishWithinQuota(const ClientMessage& message, absl::FunctionRef<Refusal()> route);

@@ -106,7 +106,26 @@ void Publisher::Resume() {
   listener_->OnRoom();
 }
 
+void Publisher::RecordUnsent(const Waiting& waiting, std::string_view why) const {
+  LossSink* const losses = sender_.platform->losses;
+  if (losses == nullptr || waiting.sent >= waiting.outgoing.to.size()) return;
+  const LossSite site{.vhost = sender_.client->vhost(),
+                      .reason = LossReason::kRefused,
+                      .queue = waiting.outgoing.to[waiting.sent]->name,
+                      .detail = why};
+  if (losses->Count(site, 1) == 0) return;
+  const base::Bytes content = waiting.outgoing.content.Flatten();
+  const absl::StatusOr<Message> message = Message::Parse(content);
+  if (!message.ok()) return;
+  losses->Name(site, {.exchange = message->exchange(),
+                      .routing_key = message->routing_key(),
+                      .properties = message->properties(),
+                      .user = sender_.client->user()});
+}
+
 void Publisher::Stop() {
+  for (const Waiting& each : waiting_)
+    RecordUnsent(each, "its channel has ended while it waited for room");
   lifetime_.End();
   handles_.ForgetAll(this);
   waiting_.Clear();
@@ -194,6 +213,17 @@ void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicke
   const bool is_stored = kind == replication::PublishOutcome::Kind::kConfirmed ||
                          (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of &&
                           !handle.queue()->uses_disk && !cluster::HeldFor(*handle.queue()));
+  if (kind == replication::PublishOutcome::Kind::kRefused && sender_.platform->losses != nullptr &&
+      (reason == queue::Refusal::kNone || reason == queue::Refusal::kRemoved)) {
+    // A queue counts its own refusals.
+    sender_.platform->losses->Record(
+        {.vhost = handle.queue()->vhost,
+         .reason = LossReason::kRefused,
+         .queue = handle.queue()->name,
+         .detail = reason == queue::Refusal::kNone ? "the queue is unavailable"
+                                                   : "the queue was deleted"},
+        {.client = sender_.client, .messages = last - first + 1});
+  }
   if (first >= kFirstCommitTicket) {
     commit_->undecided -= last - first + 1;
     commit_->is_stored = commit_->is_stored && is_stored;

@@ -127,6 +127,7 @@ bool Publisher::SendWaiting(Waiting* waiting) {
     const QuotaWait wait = Reserve(demand, &waiting->reserved);
     const uint64_t number = waiting->ticket.value();
     if (wait.is_endless() && waiting->sent == 0 && number != 0 && !waits_at_quota_) {
+      RecordUnsent(*waiting, "a quota of the virtual host is reached");
       listener_->OnRefusedByQuota(wait);
       for (size_t i = 0; i < outgoing.to.size(); ++i) confirms_.Resolve(number, number, false);
       listener_->FlushLater();

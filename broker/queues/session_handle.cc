@@ -413,7 +413,9 @@ void SessionHandle::OnGet(const replication::GetOutcome& outcome) {
     return AnswerGet(TakeGet(outcome.id), outcome);
   }
   const queue::OrderKey key = outcome.message.key;
-  session_->Settle(ConsumerNumber(), queue::Verdict::kSettle, {.first = key, .last = key});
+  const bool has_balance = context_->shard->protocol() >= replication::kProtocolBalances;
+  session_->Settle(ConsumerNumber(), has_balance ? queue::Verdict::kSent : queue::Verdict::kSettle,
+                   {.first = key, .last = key});
   CatchUp([this, outcome](CaughtUp result) { OnRemoved(outcome, result); });
 }
 

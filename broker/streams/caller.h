@@ -14,6 +14,7 @@
 #include "amqp10/conversion/from_amqp091.h"
 #include "amqp10/conversion/to_amqp091.h"
 #include "broker/ports/lifetime.h"
+#include "broker/ports/loss_sink.h"
 #include "broker/ports/planted_bug.h"
 #include "broker/publishing/vhost_turns.h"
 #include "broker/queues/shard_handle.h"
@@ -29,6 +30,7 @@ using ChunkKey = std::tuple<replication::GroupId, stream::Offset, uint64_t>;  //
 struct ShardState {
   WriterId writer;
   PlantedBug planted_bug = PlantedBug::kNone;
+  LossSink* losses = nullptr;
   BatchNumber last_batch = {};
   uint64_t last_member = 0;
   // The subscriptions that hold chunks, the one with the oldest read first, and the chunks' size.

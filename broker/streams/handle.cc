@@ -171,10 +171,10 @@ void PostTurn(LinkContext* context,
 
 }  // namespace
 
-SessionHandles::MakeHandleFn HandleMaker(uint64_t random, PlantedBug bug) {
+SessionHandles::MakeHandleFn HandleMaker(uint64_t random, PlantedBug bug, LossSink* losses) {
   return [began = std::make_shared<std::optional<base::MonotonicTime>>(),
           shard = std::make_shared<ShardState>(
-              ShardState{.writer = WriterId(random), .planted_bug = bug})](
+              ShardState{.writer = WriterId(random), .planted_bug = bug, .losses = losses})](
              LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
              std::shared_ptr<QueueTraffic> traffic) -> std::unique_ptr<ShardHandle> {
     for (VhostTurns* turns : {&shard->writing, &shard->delivering})

@@ -77,8 +77,12 @@ void Subscription::Start(const StreamSelection& selection) {
                  .matches_unfiltered = selection.matches_unfiltered};
   owner_.writer_.CatchUp(start_.Guard([this, start = selection.start](CaughtUp) {
     locating_ = owner_.writer_.AskNow<LocateResult>(
-        LocateCall{start},
-        start_.Guard([this](const absl::StatusOr<LocateResult>& found) { OnLocated(found); }));
+        LocateCall{start}, start_.Guard([this, start](const absl::StatusOr<LocateResult>& found) {
+          // The offset 0 stands for the first message.
+          const auto* const offset = std::get_if<stream::Offset>(&start);
+          if (offset != nullptr && found.ok()) CountMissed(*offset, found->message);
+          OnLocated(found);
+        }));
   }));
 }
 
@@ -118,10 +122,18 @@ std::optional<StreamChunk> Subscription::Next() {
   std::optional<StreamChunk> chunk;
   if (!chunks_.empty()) {
     chunk = PopFront().chunk;
+    if (next_read_->filter_values.empty()) CountMissed(unread_, chunk->header.first_offset);
     unread_ = chunk->header.next_offset();
   }
   Read();
   return chunk;
+}
+
+void Subscription::CountMissed(stream::Offset wanted, stream::Offset got) const {
+  if (wanted == stream::Offset() || got <= wanted) return;
+  const cluster::Queue& queue = *owner_.caller_.queue();
+  owner_.shard_.losses->Record({queue.vhost, LossReason::kMissed, queue.name},
+                               {.messages = got - wanted});
 }
 
 void Subscription::Hold(std::vector<StreamChunk> chunks) {

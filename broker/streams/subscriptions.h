@@ -47,6 +47,7 @@ class Subscription final : public StreamSubscription {
 
   void OnLocated(const absl::StatusOr<LocateResult>& found);
   void StopReading();
+  void CountMissed(stream::Offset wanted, stream::Offset got) const;
   void Hold(std::vector<StreamChunk> chunks);
   void MakeRoom();
   void KeepOnly(size_t bytes_max);

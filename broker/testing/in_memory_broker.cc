@@ -50,6 +50,7 @@ void InMemoryBroker::UseLatestProtocol() {
 }
 
 void InMemoryBroker::BeginDeadLetters() {
+  losses.Begin(&loss_clock_);
   handles.SetDeadLetterTaker(
       [this](cluster::GroupId group, auto letters) { dead_letters_.Take(group, letters); });
   dead_letters_.Begin(
@@ -63,7 +64,8 @@ void InMemoryBroker::BeginDeadLetters() {
        .wall_now = [this] { return handles.now(); },
        .now = [this] { return now; },
        .defer = [this](auto task) { Defer(std::move(task)); },
-       .logger = {}});
+       .logger = {},
+       .losses = &losses});
 }
 
 Counters InMemoryBroker::Count() const {

@@ -96,6 +96,7 @@ class InMemoryBroker {
   FakeHistory history;
   MessageRouter router{cluster::NodeId(1), &history};
   Counters counters;
+  LossLedger losses;
   base::MonotonicTime now{absl::Hours(1)};
   absl::Time wall_zero = absl::UnixEpoch();  // The wall clock when `now` is zero.
 
@@ -110,6 +111,7 @@ class InMemoryBroker {
   UnfinishedBodies unfinished_{&unfinished_of_node_};
   ExchangeWatchers exchange_watchers_;
   Latencies latencies_;
+  base::ManualClock loss_clock_;
   ClientPlatform platform_;
   DeadLetterPublisher dead_letters_;
   base::Rng random_{1};

@@ -13,6 +13,7 @@ warren_library(
     procedures.cc
     publisher.cc
     purger.cc
+    queue_history.cc
     racer.cc
     setup.cc
     simulation.cc

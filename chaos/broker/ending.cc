@@ -1,6 +1,8 @@
 #include "chaos/broker/ending.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -37,6 +39,16 @@ void ResumeSafeVoting(World& world, const node_sim::Node& node, replication::Sha
   for (const raft::GroupId id : shard.GroupsWithoutLeader()) {
     if (!node.IsDamaged() || HasSoundPartner(world, node, id)) shard.Find(id)->ResumeVoting();
   }
+}
+
+// Returns null if the queue has no leader.
+const queue::Machine* MachineOfLeader(const World& world, const cluster::Queue& queue) {
+  for (const auto& node : world.nodes()) {
+    const replication::Group* const group = node->Find(queue.group);
+    if (group != nullptr && group->leads())
+      return &static_cast<const replication::QueueReplica*>(group->machine())->machine();
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -233,6 +245,41 @@ std::string Ending::StrayGroup() const {
     }
   }
   return stray;
+}
+
+// ---- Balances -----------------------------------------------------------------------------------
+
+std::string Ending::WrongBalance() const {
+  struct Sum {
+    queue::Balance balance;
+    uint64_t present = 0;
+  };
+  std::map<std::string, Sum> sums;  // Clients do not distinguish the queues that a merge renames.
+  const std::map<std::string, QueueHistory> histories = world_->ledger().Histories();
+  std::string wrong;
+  ForEachQueue(world_->CatalogOf(*world_->nodes().front()), [&](const cluster::Queue& queue) {
+    const std::string name = queue.name.substr(0, queue.name.find(kHealed));
+    if (!histories.contains(name)) return;
+    const queue::Machine* const machine = MachineOfLeader(*world_, queue);
+    if (machine == nullptr || machine->GetCounts().leased > 0) {
+      wrong = fmt::format("queue {} has no leader, or unacknowledged messages", queue.name);
+    } else if (const queue::Balance* const balance = machine->GetBalance()) {
+      const auto add = [](const auto& from, auto& to) {
+        std::ranges::transform(from.values, to.values, to.values.begin(), std::plus<>());
+      };
+      Sum& sum = sums[name];
+      add(balance->in, sum.balance.in);
+      add(balance->out, sum.balance.out);
+      add(balance->fates, sum.balance.fates);
+      sum.present += machine->GetCounts().total();
+    }
+  });
+  if (!wrong.empty()) return wrong;
+  for (const auto& [name, history] : histories) {
+    wrong = FindContradiction(history, sums[name].balance, sums[name].present);
+    if (!wrong.empty()) return fmt::format("in queue {}, {}", name, wrong);
+  }
+  return "";
 }
 
 }  // namespace warren::broker_sim

@@ -24,6 +24,9 @@ class Ending {
  public:
   explicit Ending(World* world) : world_(world) {}
   void Run();
+  // Call after Run(): the balance of each queue must agree with the history of its clients.
+  // Requires: the queues have counted since before the users started.
+  void CheckBalances() { Await("BalancesMatchHistory", &Ending::WrongBalance); }
   void ResumeVoting();  // Acts like an operator. Run() does this while it waits.
 
  private:
@@ -37,6 +40,7 @@ class Ending {
   std::string LostBinding() const;
   std::string UnsettledQueue() const;
   std::string StrayGroup() const;
+  std::string WrongBalance() const;
 
   bool Await(std::string_view rule, std::string (Ending::*what_is_missing)() const);
 

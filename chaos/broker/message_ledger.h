@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/broker/queue_history.h"
+
 namespace warren::broker_sim {
 
 using MessageId = uint64_t;
@@ -19,6 +21,7 @@ using MessageId = uint64_t;
 class MessageLedger {
  public:
   MessageId Publish(std::vector<std::string> queues) {
+    for (const std::string& queue : queues) ++histories_[queue].sent;
     published_.emplace(++last_, std::move(queues));
     return last_;
   }
@@ -30,6 +33,9 @@ class MessageLedger {
 
   // Returns the messages that are confirmed but not delivered, with their queues.
   const std::set<std::pair<std::string, MessageId>>& owed() const { return owed_; }
+  // For a user whose messages are not consumed.
+  QueueHistory& HistoryOf(const std::string& queue) { return histories_[queue]; }
+  std::map<std::string, QueueHistory> Histories() const;  // Omits the forgotten queues.
   uint64_t published() const { return last_; }
   uint64_t confirmed() const { return confirmed_; }
 
@@ -38,6 +44,7 @@ class MessageLedger {
   std::set<std::pair<std::string, MessageId>> delivered_;
   std::set<std::pair<std::string, MessageId>> owed_;
   std::set<std::string> forgotten_;
+  std::map<std::string, QueueHistory> histories_;
   MessageId last_ = 0;
   uint64_t confirmed_ = 0;
 };

@@ -38,5 +38,28 @@ TEST(MessageLedgerTest, DeletedQueuesMayLoseMessages) {
   EXPECT_THAT(ledger.owed(), IsEmpty());
 }
 
+TEST(MessageLedgerTest, BalanceThatAddsUpCanContradictTheHistory) {
+  MessageLedger ledger;
+  ledger.Confirm(ledger.Publish({"a"}));
+  ledger.Publish({"a"});
+  const MessageId unconfirmed = ledger.Publish({"a"});
+  ledger.Deliver("a", unconfirmed);
+  ledger.Deliver("a", unconfirmed);
+  const auto check = [&](uint64_t acknowledged, uint64_t duplicates, uint64_t present) {
+    queue::Balance balance;
+    balance.in[queue::Arrival::kPublished] = acknowledged + duplicates + present;
+    balance.out[queue::Departure::kAcknowledged] = acknowledged;
+    balance.out[queue::Departure::kDuplicate] = duplicates;
+    return FindContradiction(ledger.Histories().at("a"), balance, present);
+  };
+  EXPECT_EQ(check(1, 0, 1), "");
+  EXPECT_EQ(check(1, 0, 2), "");
+  EXPECT_EQ(check(1, 0, 0), "1 messages count as published, instead of 2 to 3");
+  EXPECT_NE(check(1, 0, 3), "");
+  EXPECT_NE(check(1, 1, 1), "");
+  EXPECT_NE(check(0, 0, 2), "");
+  EXPECT_NE(check(2, 0, 1), "");
+}
+
 }  // namespace
 }  // namespace warren::broker_sim

@@ -10,6 +10,8 @@ namespace warren::broker_sim {
 
 std::string Purger::queue() const { return fmt::format("purged-{}-{}", number_, generation_); }
 
+QueueHistory& Purger::history() const { return world_->ledger().HistoryOf(queue()); }
+
 void Purger::OnOpen() {
   if (is_finishing_) return;
   is_busy_ = true;
@@ -41,14 +43,16 @@ void Purger::Act() {
   is_busy_ = true;
   const uint64_t choice = rng_.Below(6);
   if (choice < 3) {
+    ++history().sent;
     client_.Publish("", queue(), "purged");
   } else if (choice == 3 && messages_ > 0) {
     client_.Call(amqp::QueueDelete{.queue = queue(), .if_empty = true},
                  [this](const amqp::Method&) { ExpectMessages(0); });
   } else {
+    history().purged_max = history().stored;
     client_.Call(amqp::QueuePurge{.queue = queue()}, [this](const amqp::Method& reply) {
       ExpectMessages(std::get<amqp::QueuePurgeOk>(reply).message_count);
-      messages_ = 0;
+      history().purged += std::exchange(messages_, 0);
       Answered();
     });
   }
@@ -65,6 +69,7 @@ void Purger::ExpectMessages(uint32_t reported) {
 void Purger::OnConfirm(uint64_t /*last*/, bool /*multiple*/, bool is_stored) {
   if (!is_stored) return Reconnect();
   ++messages_;
+  ++history().stored;
   Answered();
 }
 

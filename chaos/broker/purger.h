@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "chaos/broker/queue_history.h"
 #include "chaos/broker/user.h"
 
 namespace warren::broker_sim {
@@ -31,6 +32,7 @@ class Purger final : public User {
 
  private:
   std::string queue() const;
+  QueueHistory& history() const;
   void Act();
   void Answered();
   void ExpectMessages(uint32_t reported);

@@ -1,5 +1,6 @@
 #include "chaos/broker/simulation.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "chaos/broker/ending.h"
@@ -7,6 +8,7 @@
 #include "chaos/broker/purger.h"
 #include "chaos/broker/world.h"
 #include "fmt/format.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker_sim {
 namespace {
@@ -23,13 +25,28 @@ uint64_t CountMerged(const World& world) {
   return merged;
 }
 
+// Waits until the queues count their messages.
+bool AwaitBalances(World& world) {
+  return world.Await("TheProtocolIsRaised", [&world] {
+    return std::ranges::all_of(world.nodes(), [&world](const auto& node) {
+      bool is_raised = world.CatalogOf(*node).settings().protocol >= replication::kProtocolBalances;
+      for (ShardNo shard = 0; shard < node->shards(); ++shard) {
+        node->shard(shard).ForEachGroup([&is_raised](const replication::Group& group) {
+          is_raised = is_raised && group.protocol() >= replication::kProtocolBalances;
+        });
+      }
+      return is_raised;
+    });
+  });
+}
+
 }  // namespace
 
 seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   node_sim::Timeline& timeline = world.timeline();
   MirrorOperator mirrors(&world);
-  if (world.Prepare() && (!setup.has_mirrors || mirrors.Start())) {
+  if (world.Prepare() && AwaitBalances(world) && (!setup.has_mirrors || mirrors.Start())) {
     world.StartUsers();
     // Without a majority, a node can have another queue of the same name.
     for (uint64_t i = 0; i < kPurgers && !setup.DefinesAlone(); ++i) {
@@ -42,6 +59,7 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
     if (timeline.verdict().IsClean()) Ending(&world).Run();
     if (setup.has_mirrors && timeline.verdict().IsClean()) mirrors.CheckLossOfANode();
     if (setup.has_mirrors && timeline.verdict().IsClean()) Ending(&world).Run();
+    if (timeline.verdict().IsClean()) Ending(&world).CheckBalances();
   }
   seed_runs::SeedResult result = ResultOf(world);
   result.tally.Add("mirror_policy_changes", mirrors.policy_changes(), "commands");

@@ -66,6 +66,22 @@ TEST(BrokerSimTest, NodesMergeWhatTheyDefinedAlone) {
   }
 }
 
+TEST(BrokerSimTest, OneUncountedAcknowledgementIsFound) {
+  World world(DrawSetup(1), nullptr);
+  ASSERT_TRUE(world.Prepare());
+  world.timeline().Run(Seconds(3));  // The protocol version is raised.
+  world.StartUsers();
+  world.timeline().Run(Seconds(1));
+  Ending ending(&world);
+  ending.Run();
+  ending.CheckBalances();
+  ASSERT_TRUE(world.timeline().verdict().IsClean());
+  ++world.ledger().HistoryOf("quorum-0").delivered;
+  ending.CheckBalances();
+  ASSERT_FALSE(world.timeline().verdict().IsClean());
+  EXPECT_EQ(world.timeline().verdict().first()->rule, "BalancesMatchHistory");
+}
+
 // All nodes lose power when only the first one has created the queue's group.
 TEST(BrokerSimTest, InterruptedCreationOfAQueueIsCompleted) {
   BrokerSetup setup = DrawSetup(1);

@@ -63,8 +63,11 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     grpc::Status found =
         ToGrpc(admin_.context().FindQueue(request->vhost(), request->name(), &queue));
     if (!found.ok()) return found;
+    const absl::StatusOr<uint64_t> purged = admin_.broker().PurgeQueue(queue);
+    admin_.broker().losses().Record({queue->vhost, broker::LossReason::kPurged, queue->name},
+                                    {.user = "warrenctl", .messages = purged.value_or(0)});
     return Count(*call, {.event = "queue.purged", .vhost = queue->vhost, .name = queue->name},
-                 admin_.broker().PurgeQueue(queue), reply);
+                 purged, reply);
   }
 
   grpc::Status ChangeQueueType(ServerContext* call, const api::ChangeQueueTypeRequest* request,

@@ -12,6 +12,7 @@
 
 #include "base/descriptor_limit.h"
 #include "broker/limits/memory_in_use.h"
+#include "server/monitoring/balance_metrics.h"
 #include "server/monitoring/diagnosis_metrics.h"
 #include "server/monitoring/latency_metrics.h"
 #include "server/monitoring/link_metrics.h"
@@ -209,20 +210,6 @@ void AddGlobalCounters(const NodeSnapshot& node, MetricsText* page) {
   counter("global_consumers", "Consumers.", [](const Counters& all) {
     return all.consumers_begun - std::min(all.consumers_begun, all.consumers_ended);
   });
-
-  const Counters& c = node.totals.counters;
-  const auto dead = [page](std::string_view name, std::string_view help, uint64_t value) {
-    page->Counter(name, help, value, {{"dead_letter_strategy", "all"}});
-  };
-  dead("global_messages_dead_lettered_maxlen_total",
-       "Messages dead-lettered because the queue was full.", c.dead_lettered_maxlen);
-  dead("global_messages_dead_lettered_expired_total",
-       "Messages dead-lettered because they expired.", c.dead_lettered_expired);
-  dead("global_messages_dead_lettered_rejected_total",
-       "Messages dead-lettered because a consumer rejected them.", c.dead_lettered_rejected);
-  dead("global_messages_dead_lettered_delivery_limit_total",
-       "Messages dead-lettered because they reached the delivery limit.",
-       c.dead_lettered_delivery_limit);
 }
 
 void AddResources(const NodeSnapshot& node, MetricsText* page) {
@@ -410,6 +397,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddSockets(node, page);
   AddDiagnosisMetrics(node, page);
   AddQuotaMetrics(node, page);
+  AddLossMetrics(node, page);
   AddLinkMetrics(node, page);
   AddStandbyMetrics(node.site, page);
   AddBackupMetrics(node.backup, page);

@@ -92,6 +92,8 @@ struct NodeSnapshot {
   broker::SiteStatus site{};
   admin::v1::BackupStatus backup{};
   std::vector<operations::VhostUse> vhosts{};
+  broker::DeathCounts deaths{};
+  broker::LossLedger::Accounts losses{};  // Empty until the node has started.
   std::shared_ptr<const std::vector<operations::Finding>> findings{};  // Null: not asked for.
 };
 

@@ -15,6 +15,7 @@
 #include "cluster/catalog/records.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
+#include "server/monitoring/balance_metrics.h"
 #include "server/monitoring/diagnosis_metrics.h"
 
 namespace warren::server {
@@ -135,7 +136,7 @@ constexpr std::array<Figure<QueueRow>, 10> kRaftFigures = {{
      [](const QueueRow& row) { return absl::ToDoubleSeconds(row.log.commit_time); }},
 }};
 
-constexpr std::array<Figure<QueueRow>, 5> kStreamFigures = {{
+constexpr std::array<Figure<QueueRow>, 6> kStreamFigures = {{
     {kQueueMetrics, "stream_segments", Type::kCounter, "Segments of the stream.",
      [](const QueueRow& row) { return Number(row.stream->segments); }},
     {kQueueCoarse, "warren_stream_messages", Type::kGauge, "Messages that the stream keeps.",
@@ -143,6 +144,9 @@ constexpr std::array<Figure<QueueRow>, 5> kStreamFigures = {{
     {kQueueMetrics, "warren_stream_lost_messages", Type::kGauge,
      "Messages of the stream that were damaged on all replicas.",
      [](const QueueRow& row) { return Number(row.stream->lost); }},
+    {kQueueMetrics, "warren_stream_messages_removed_total", Type::kCounter,
+     "Messages that retention has removed.",
+     [](const QueueRow& row) { return Number(row.stream->first.value()); }},
     {kQueueMetrics, "warren_stream_forgotten_offsets", Type::kGauge,
      "Stored offsets that the stream has forgotten because it had too many.",
      [](const QueueRow& row) { return Number(row.stream->forgotten_offsets); }},
@@ -206,6 +210,7 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
                [](const QueueRow& row) { return row.serves; });
   AddFigures(selection, kQueueFigures, led, page, put);
   if (!led.empty() && selection.HasFamily(kQueueMetrics)) AddQueueFactMetrics(objects, led, page);
+  if (selection.HasFamily(kQueueMetrics)) AddBalanceMetrics(led, page);
   std::erase_if(led, [](const QueueRow& row) { return !row.stream; });
   AddFigures(selection, kStreamFigures, led, page, put);
   AddFigures(selection, kLagFigures, objects.stream_lags, page, put);
@@ -237,14 +242,16 @@ constexpr std::array<Figure<ExchangeRow>, 5> kExchangeFigures = {{
      [](const ExchangeRow& row) { return Number(row.traffic.routed); }},
 }};
 
-// Adds metrics that are identical on all nodes.
-void AddCluster(const ObjectSelection& selection, const broker::Topology& topology,
+// Adds the metrics of virtual hosts and exchanges, which all nodes report.
+void AddCluster(const ObjectSelection& selection, const ObjectSnapshot& objects,
                 MetricsText* page) {
+  const broker::Topology& topology = *objects.topology;
   if (selection.HasFamily(kVhostStatus)) {
-    page->Family("vhost_status", Type::kGauge, "1 if the virtual host is running.");
+    page->Family("vhost_status", Type::kGauge, "1 if the virtual host is running on this node.");
+    const uint64_t status = objects.serves_vhosts ? 1 : 0;
     topology.ForEachVhost([&](const broker::VhostView& vhost) {
       const std::string& name = vhost.record().name;
-      if (selection.HasVhost(name)) page->Value(uint64_t{1}, {{"vhost", name}});
+      if (selection.HasVhost(name)) page->Value(status, {{"vhost", name}});
     });
   }
   const auto add = [&](std::string_view family, std::string_view name, std::string_view help,
@@ -422,6 +429,7 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection,
   };
   ObjectSnapshot objects;
   objects.topology = broker->topology();
+  if (wants(kVhostStatus)) objects.serves_vhosts = context.host.WhyNotOperable().empty();
   if (wants(kQueueCoarse, kQueueConsumers, kQueueMetrics, kRaft)) {
     objects.queues = broker->ListQueues();
     std::erase_if(objects.queues,
@@ -490,7 +498,7 @@ std::string DetailedMetrics(const NodeSnapshot& node, const ObjectSelection& sel
   AddExchanges(selection, objects, &page);
   AddClients(selection, objects, &page);
   MetricsText of_cluster("rabbitmq_cluster_");
-  AddCluster(selection, *objects.topology, &of_cluster);
+  AddCluster(selection, objects, &of_cluster);
   return identity.Take() + page.Take() + of_cluster.Take();
 }
 

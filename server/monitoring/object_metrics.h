@@ -58,6 +58,7 @@ struct ObjectSnapshot {
   std::shared_ptr<const operations::Samples> samples =
       std::make_shared<const operations::Samples>();
   absl::flat_hash_map<cluster::GroupId, uint64_t> head_timestamps{};
+  bool serves_vhosts = true;  // The result of the health check `virtual-hosts`.
 };
 // Asks the broker only for the lists that the selection needs. Waits for the shards.
 ObjectSnapshot CollectObjects(const ObjectSelection& selection, const operations::Context& context);
