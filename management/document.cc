@@ -102,8 +102,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - If samples of a sum of queue lengths are unknown, for example because a node has stopped, `NAME_at_least_details` has
   lower bounds: the sums of the queues whose samples are known.
 - A link that no reachable node runs has the state `unknown`, an empty `node`, and no counters.
-- Some fields describe RabbitMQ's runtime, and are constants for the sake of its tools: `run_queue`, `proc_total`,
-  `net_ticktime`, `partitions`, `statistics_db_event_queue`, `pending_raft_commands`, and the parts of a node's `memory`.
+- Some fields are [constants](constant-values.md), because RabbitMQ's tools need them and Warren does not measure them.
 
 **Versions of RabbitMQ.** Where they differ, Warren follows 4.3. The exceptions keep older clients working:
 

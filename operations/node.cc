@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/plugins.h"
+#include "broker/limits/memory_in_use.h"
 #include "operations/health.h"
 #include "operations/reporter.h"
 #include "operations/trends.h"
@@ -97,6 +98,8 @@ void PutResources(const Context& context, const broker::Totals& totals, const Tr
   const log::LogStats log = context.broker.node().LogStatistics();
   for (const auto& [name, value] :
        {std::pair<const char*, uint64_t>("fd_used", descriptors.used),
+        {"mem_resident", broker::ReadResidentBytes()},
+        {"mem_log", log.cache_bytes + log.memory_bytes},
         {"sockets_used", context.broker.connections()},
         // RabbitMQ uses one Erlang process for each of these.
         {"proc_used", totals.connections + totals.channels + totals.groups},
@@ -200,6 +203,10 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
   const Trends rates = Trends::OfNode(context, is_whole ? ranges.resources() : ranges.messages());
   PutCounters(kChurn, totals, rates, node.mutable_churn());
   PutCounters(kMessageCounters, totals, rates, node.mutable_messages());
+  rates.Put(
+      "discard", totals.discarded,
+      [](const Sample& sample) { return static_cast<double>(sample.totals.discarded); },
+      node.mutable_messages());
   const Trends lengths = Trends::OfNode(context, ranges.lengths());
   PutLengths(totals, lengths, &node);
   if (!is_whole) PutCensus(context.reporter.statistics().CurrentCensus(), lengths, &node);

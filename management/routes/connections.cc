@@ -2,8 +2,13 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 
 #include "management/list.h"
 #include "management/route.h"
@@ -16,6 +21,24 @@ namespace warren::management {
 namespace {
 
 using net::HttpResponse;
+
+// Returns RabbitMQ's name for the key exchange of a cipher suite with OpenSSL's name `suite`.
+// Returns "" without TLS, and for suites without forward secrecy.
+const char* KeyExchangeOf(std::string_view suite) {
+  if (suite.starts_with("TLS_")) return "any";  // The suites of TLS 1.3 do not determine it.
+  if (suite.starts_with("ECDHE-RSA-")) return "ecdhe_rsa";
+  if (suite.starts_with("ECDHE-ECDSA-")) return "ecdhe_ecdsa";
+  return suite.starts_with("DHE-RSA-") ? "dhe_rsa" : "";
+}
+
+// Returns RabbitMQ's name for the message authentication of such a suite, or "" without TLS.
+std::string HashOf(const std::string& suite) {
+  for (const char* const mode : {"GCM", "CCM", "POLY1305"}) {
+    if (absl::StrContains(suite, mode)) return "aead";
+  }
+  const size_t dash = suite.rfind('-');
+  return dash == std::string::npos ? "" : absl::AsciiStrToLower(suite.substr(dash + 1));
+}
 
 json::object ClientToJson(const reports::Connection& connection) {
   const api::Connection& row = connection.row();
@@ -36,7 +59,11 @@ json::object ClientToJson(const reports::Connection& connection) {
                       {"ssl", row.ssl()},
                       {"ssl_protocol", Text(row.ssl_protocol())},
                       {"ssl_cipher", Text(row.ssl_cipher())},
+                      {"ssl_key_exchange", KeyExchangeOf(row.ssl_cipher())},
+                      {"ssl_hash", Text(HashOf(row.ssl_cipher()))},
                       {"peer_cert_subject", Text(row.peer_cert_subject())},
+                      {"peer_cert_issuer", ""},
+                      {"peer_cert_validity", ""},
                       {"user_provided_name", Text(row.user_provided_name())},
                       {"connected_at", row.connected_at()},
                       {"send_pend", row.send_pend()},
@@ -48,9 +75,6 @@ json::object ClientToJson(const reports::Connection& connection) {
                    {"host", Text(row.host())},
                    {"port", row.port()}});
   }
-  for (const char* const name :
-       {"ssl_hash", "ssl_key_exchange", "peer_cert_issuer", "peer_cert_validity"})
-    object[name] = "";
   PutCounters(connection.counters(), &object);
   return object;
 }

@@ -52,7 +52,6 @@ json::object NodeToJson(const reports::Node& node) {
                    {"mem_alarm", has_alarm("memory")},
                    {"disk_free_alarm", has_alarm("disk")},
                    {"mem_calculation_strategy", "rss"},
-                   {"partitions", json::array()},
                    {"cluster_links", json::array()},
                    {"rates_mode", "basic"},
                    {"net_ticktime", 60},
@@ -84,6 +83,16 @@ json::object NodeToJson(const reports::Node& node) {
   return row;
 }
 
+// Returns the running nodes that `node` cannot reach, as `warrenctl cluster_status` does.
+json::array PartitionsOf(const reports::Node& node,
+                         const std::map<std::string, json::object>& running) {
+  json::array names;
+  for (const reports::Node::Peer& peer : node.peers()) {
+    if (!peer.reachable() && running.contains(peer.name())) names.push_back(Text(peer.name()));
+  }
+  return names;
+}
+
 // Returns the rows by name. A node that is stopped or does not answer has only the fields from the
 // catalog. A silent node sends heartbeats, so it is running.
 std::map<std::string, json::object> NodeRows(const Context& context, const Request& request) {
@@ -91,6 +100,10 @@ std::map<std::string, json::object> NodeRows(const Context& context, const Reque
   const operations::ClusterReport report = context.AskAll(Question::NODE, request.sample_ranges);
   for (const reports::Node& node : report.all.nodes()) {
     if (node.has_started() || node.name() == context.name()) rows[node.name()] = NodeToJson(node);
+  }
+  for (const reports::Node& node : report.all.nodes()) {
+    if (const auto row = rows.find(node.name()); row != rows.end())
+      row->second["partitions"] = PartitionsOf(node, rows);
   }
   const broker::MemberList members = context.Nodes();
   const replication::Connectivity disks = context.broker.node().connectivity();
@@ -116,11 +129,19 @@ std::optional<json::object> FindNode(const Context& context, const Request& requ
   return NodeRows(context, request)[node->name];
 }
 
-// Returns the node's memory in RabbitMQ's categories. Only the total is known, so it is counted as
-// "other_system".
+// Returns 0 if the field is missing, for example because the node has an older version.
+uint64_t BytesIn(const json::object& object, const char* name) {
+  const json::value* const bytes = object.if_contains(name);
+  return bytes != nullptr && bytes->is_uint64() ? bytes->get_uint64() : 0;
+}
+
+// Returns the node's memory in RabbitMQ's categories. The three parts of /metrics/memory-breakdown
+// are measured, and the other categories are 0.
 json::value MemoryOf(const json::object& node) {
   if (!node.contains("mem_used")) return "not_available";
-  const json::value& used = node.at("mem_used");
+  const uint64_t used = BytesIn(node, "mem_used");
+  const uint64_t resident = std::max(used, BytesIn(node, "mem_resident"));
+  const uint64_t of_log = std::min(used, BytesIn(node, "mem_log"));
   json::object memory;
   for (const char* const part : {"connection_readers",
                                  "connection_writers",
@@ -141,17 +162,17 @@ json::value MemoryOf(const json::object& node) {
                                  "quorum_ets",
                                  "metadata_store_ets",
                                  "other_ets",
-                                 "binary",
                                  "msg_index",
                                  "code",
                                  "atom",
-                                 "allocated_unused",
                                  "reserved_unallocated"}) {
     memory[part] = 0;
   }
-  memory["other_system"] = used;
+  memory["binary"] = of_log;  // RabbitMQ's category for the bodies of messages.
+  memory["other_system"] = used - of_log;
+  memory["allocated_unused"] = resident - used;
   memory["strategy"] = "rss";
-  memory["total"] = json::object{{"rss", used}, {"allocated", used}, {"erlang", used}};
+  memory["total"] = json::object{{"rss", resident}, {"allocated", resident}, {"erlang", used}};
   return memory;
 }
 
@@ -161,7 +182,9 @@ json::value RelativeMemoryOf(const json::object& node) {
   if (!memory.is_object()) return memory;
   json::object& parts = memory.get_object();
   parts.erase("strategy");
-  parts["other_system"] = 100;
+  const uint64_t total = std::max<uint64_t>(1, BytesIn(parts.at("total").as_object(), "rss"));
+  for (const char* const part : {"binary", "other_system", "allocated_unused"})
+    parts[part] = (BytesIn(parts, part) * 100 + total / 2) / total;
   parts["total"] = 100;
   return memory;
 }

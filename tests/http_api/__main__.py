@@ -122,6 +122,7 @@ class NodeDownTest(CapturesTest):
         self.assertEqual(self.missing_nodes(), "warren@b")
         self.assertEqual({row["name"]: row["running"] for row in self.ask("GET", "/nodes")[1]},
                          {"warren@a": True, "warren@b": False, "warren@c": True})
+        self.assertEqual(self.ask("GET", "/nodes/warren@a")[1]["partitions"], [])  # A missing node is no partition.
         self.assertEqual(self.ask("GET", "/queues/%2F/on-b")[1]["state"], "down")
         self.assertEqual(self.ask("GET", "/nodes/warren@b/memory"), (200, {"memory": "not_available"}))
         self.assertEqual(self.ask("GET", "/healthchecks/node/warren@b")[0], 503)

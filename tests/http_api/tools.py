@@ -3,10 +3,13 @@
 import concurrent.futures
 import json
 import pathlib
+import tempfile
 import unittest
 
+from tests.harness import certificates, http_client
 from tests.harness.amqp.wire import Value
 from tests.harness.definitions import ADMIN
+from tests.harness.ports import free_port
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 
@@ -104,6 +107,16 @@ class FiguresTest(WithNode):
                          [2, 2, 1, 0])
         self.assertGreater(self.get("/queues/%2F/a")["memory"], 100_000)
 
+    def test_the_parts_of_the_memory_add_up(self):
+        client = self.node.client()
+        client.ask("queue.declare", {"queue": "kept"})
+        client.publish_confirmed("kept", [b"x" * 100_000] * 20)
+        memory = self.get(f"/nodes/{self.node.member}/memory")["memory"]
+        self.assertGreater(memory["binary"], 2_000_000)
+        self.assertEqual(sum(part for part in memory.values() if isinstance(part, int)), memory["total"]["rss"])
+        shares = self.get(f"/nodes/{self.node.member}/memory/relative")["memory"]
+        self.assertAlmostEqual(shares.pop("total"), sum(shares.values()), delta=1)
+
     def test_lists_name_exclusive_and_single_active_consumers(self):
         client = self.node.client()
         client.ask("queue.declare", {"queue": "exclusive"})
@@ -122,3 +135,27 @@ class FiguresTest(WithNode):
                            "the link runs")
         self.assertEqual(link["uri"], f"amqp://127.0.0.1:{self.node.port}/%2f")
         self.assertEqual(link["local_channel"]["message_stats"]["publish"], 0)
+
+
+class MeasuredValuesTest(unittest.TestCase):
+    def test_a_connection_names_the_parts_of_its_cipher_suite(self):
+        certificate = certificates.issue(self.enterContext(tempfile.TemporaryDirectory()))
+        for version, key_exchange in (("tlsv1.2", "ecdhe_ecdsa"), ("tlsv1.3", "any")):
+            port = free_port()
+            settings = {"listeners.ssl.default": f"127.0.0.1:{port}", "ssl_options.versions.1": version}
+            with self.subTest(version), Node(management=True, settings=settings | certificate.settings("ssl_options")) as node:
+                node.ctl("set_parameter", "shovel", "client", json.dumps(
+                    {"src-uri": "amqps://{}:{}@127.0.0.1:{}?verify=verify_none".format(*ADMIN, port), "src-queue": "a",
+                     "dest-uri": "amqp://", "dest-queue": "b"}))
+                rows = await_that(lambda: [row for row in node.api("GET", "/connections")[1] if row["ssl"]],
+                                  "the shovel connects")
+                self.assertEqual((rows[0]["ssl_key_exchange"], rows[0]["ssl_hash"]), (key_exchange, "aead"))
+
+    def test_no_vhost_runs_on_a_drained_node(self):
+        node = self.enterContext(Node(metrics=True))
+
+        def page():
+            return http_client.request(node.metrics_port, "/metrics/detailed?family=vhost_status").body.decode()
+        self.assertIn('rabbitmq_cluster_vhost_status{vhost="/"} 1', page())
+        node.ctl("drain")
+        self.assertIn('rabbitmq_cluster_vhost_status{vhost="/"} 0', page())
