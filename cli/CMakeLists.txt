@@ -34,6 +34,7 @@ warren_library(
     commands/user_commands.cc
     commands/vhost_commands.cc
     definitions_upload.cc
+    balance.cc
     doctor.cc
     erlang_term.cc
     exit_code.cc

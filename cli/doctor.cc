@@ -1,6 +1,7 @@
 #include "cli/doctor.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -10,6 +11,7 @@
 #include "base/status_macros.h"
 #include "cli/call.h"
 #include "cli/columns.h"
+#include "cluster/parameters/intended_finding.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -60,13 +62,61 @@ absl::Status RunDoctor(Call& call) {
   return absl::OkStatus();
 }
 
+std::string NameOfMark(const Call& call) { return call.Get("kind") + " " + call.Get("object"); }
+
+absl::Status RunMarkIntended(Call& call) {
+  admin::v1::Parameter request;
+  request.set_vhost(call.vhost());
+  request.set_component(cluster::kIntendedFindingComponent);
+  request.set_name(NameOfMark(call));
+  request.mutable_value()->set_text(boost::json::serialize(boost::json::object{
+      {"kind", call.Get("kind")}, {"object", call.Get("object")}, {"reason", call.Get("reason")}}));
+  admin::v1::Done done;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Ask(&admin::v1::ParameterAdmin::Stub::SetParameter, request, &done));
+  call.PrintResult(done);
+  return absl::OkStatus();
+}
+
+absl::Status RunUnmarkIntended(Call& call) {
+  admin::v1::ClearParameterRequest request;
+  request.set_vhost(call.vhost());
+  request.set_component(cluster::kIntendedFindingComponent);
+  request.set_name(NameOfMark(call));
+  admin::v1::Done done;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Ask(&admin::v1::ParameterAdmin::Stub::ClearParameter, request, &done));
+  call.PrintResult(done);
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+Command MarkIntendedCommand() {
+  return {.name = "mark_intended",
+          .help =
+              "Mark a warning of `doctor` as intended, for one object of a virtual host. It then "
+              "has the severity info. The mark is a parameter, and so a part of the definitions.",
+          .arguments = {{"kind", "the kind of the finding, such as discarded_messages"},
+                        {"object", "the name of its queue, exchange, policy or client"},
+                        {"reason", "why it is intended"}},
+          .done = "{kind} of '{object}' is marked as intended",
+          .run = RunMarkIntended};
+}
+
+Command UnmarkIntendedCommand() {
+  return {.name = "unmark_intended",
+          .help = "Remove a mark of `mark_intended`. `list_parameters` shows the marks.",
+          .arguments = {{"kind", "the kind of the finding"}, {"object", "the name of its object"}},
+          .done = "{kind} of '{object}' is no longer marked",
+          .run = RunUnmarkIntended};
+}
 
 std::string FindingsText(std::span<const Finding> findings) {
   std::string text;
   for (const Finding& finding : findings)
     absl::StrAppend(&text, text.empty() ? "" : "\n", FindingText(finding));
-  return text.empty() ? "No problem was found.\n" : text;
+  return text.empty() ? "No finding.\n" : text;
 }
 
 int ExitCodeOf(std::span<const Finding> findings) {

@@ -10,6 +10,8 @@
 namespace warren::cli {
 
 Command DoctorCommand();
+Command MarkIntendedCommand();
+Command UnmarkIntendedCommand();
 
 // Returns the report for users. Replaces characters of names that would control the terminal.
 std::string FindingsText(std::span<const admin::v1::Finding> findings);

@@ -27,6 +27,7 @@ warren_library(
     request_pools.cc
     route.cc
     routes/binding_hash.cc
+    routes/balance.cc
     routes/bindings.cc
     routes/connections.cc
     routes/dead_letters.cc

@@ -54,7 +54,7 @@ const std::pair<const char*, const char*> kExpected[] = {
      kVhostUsers},
     {"GET /(queues|exchanges|bindings|policies|operator-policies|vhost-(limits|quotas))/.*",
      kVhostReaders},
-    {"GET /(consumers|stream|raft-groups)/.*|POST /exchanges/.*/route", kVhostReaders},
+    {"GET /(balance|consumers|stream|raft-groups)/.*|POST /exchanges/.*/route", kVhostReaders},
     {"DELETE /(stream/connections|consumers)/.*", kVhostReaders},
     {"PUT /stream/super-streams/.*", kVhostUsers},
     {".* /queues/(quorum/.*|.*/actions|.*/type)", kAdministrators},

@@ -44,7 +44,7 @@ RouteTable::RouteTable() {
         AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,    AddFederationRoutes,
         AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,    AddEventRoutes,
         AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes,
-        AddDeadLetterRoutes, AddSearchRoutes,     AddStandbyRoutes}) {
+        AddDeadLetterRoutes, AddSearchRoutes,     AddBalanceRoutes,   AddStandbyRoutes}) {
     add(&routes_);
   }
   for (const Route& route : routes_) patterns_.push_back(SplitPath(route.path));

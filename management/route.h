@@ -89,6 +89,7 @@ void AddMessageRoutes(Routes* routes);
 void AddPeekRoutes(Routes* routes);
 void AddDeadLetterRoutes(Routes* routes);
 void AddSearchRoutes(Routes* routes);
+void AddBalanceRoutes(Routes* routes);
 void AddExchangeRoutes(Routes* routes);
 void AddBindingRoutes(Routes* routes);
 void AddUserRoutes(Routes* routes);

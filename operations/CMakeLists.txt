@@ -5,6 +5,7 @@ warren_library(
     access.cc
     accounts.cc
     backup_status.cc
+    balance.cc
     batch_publisher.cc
     catalog_differences.cc
     clients.cc
@@ -14,16 +15,22 @@ warren_library(
     dead_letters.cc
     diagnosis/diagnose.cc
     diagnosis/observation.cc
+    diagnosis/outcome.cc
     diagnosis/rule.cc
+    diagnosis/rules/aging_messages.cc
     diagnosis/rules/alarm_forecast.cc
     diagnosis/rules/blocked_publishers.cc
     diagnosis/rules/connection_churn.cc
     diagnosis/rules/copy_set_aside.cc
     diagnosis/rules/cpu_starvation.cc
     diagnosis/rules/dead_link.cc
+    diagnosis/rules/discarded_messages.cc
     diagnosis/rules/expiring_certificate.cc
+    diagnosis/rules/failing_client.cc
     diagnosis/rules/growing_queue.cc
+    diagnosis/rules/growing_use.cc
     diagnosis/rules/hung_disk.cc
+    diagnosis/rules/ineffective_setting.cc
     diagnosis/rules/lagging_link.cc
     diagnosis/rules/lagging_replica.cc
     diagnosis/rules/lost_messages.cc
@@ -47,13 +54,16 @@ warren_library(
     diagnosis/rules/stuck_consumer.cc
     diagnosis/rules/uncopied_stream.cc
     diagnosis/rules/unfinished_restore.cc
+    diagnosis/rules/unfinished_work.cc
     diagnosis/rules/unmerged_definitions.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc
     diagnosis/rules/vhost_quota.cc
+    diagnosis/settings.cc
     finding.cc
     health.cc
     holding_queues.cc
+    ledger_file.cc
     links.cc
     load_meter.cc
     losses.cc
@@ -65,6 +75,7 @@ warren_library(
     node.cc
     node_evacuation.cc
     node_removal.cc
+    outcomes.cc
     policy_notes.cc
     preview.cc
     queue_census.cc
@@ -108,7 +119,8 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc queue_type_rules_test.cc
+  SOURCES recent_test.cc  diagnosis/rule_test.cc
+    queue_totals_test.cc queue_type_rules_test.cc
     recovery_plan_test.cc restore_additions_test.cc samples_test.cc standby_test.cc
     stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
   DEPS warren::operations warren::catalog_testing warren::log_disk_testing warren::test_support)

@@ -221,8 +221,15 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
     AddChannelsOfStreamClients(context, &channels);
   const auto timeout = context.broker.topology()->settings().consumer_timeout;
   const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  std::map<uint64_t, std::string> client_names;
+  if (question.topic() == Question::RECENT) {
+    for (const broker::ConnectionRow& row : context.broker.ListConnections())
+      client_names[row.id] =
+          row.client_properties.FindText("connection_name").value_or("").substr(0, 255);
+  }
   for (const broker::ConsumerRow& each : all) {
     reports::Consumer& consumer = *report->add_consumers();
+    if (!client_names.empty()) consumer.set_client_name(client_names[each.connection]);
     *consumer.mutable_row() = ToRow(each, context.name());
     *consumer.mutable_channel() = channels[{each.connection, each.channel}];
     PutProgress(each, *samples, &consumer);

@@ -13,7 +13,7 @@ api::Finding ToFindingRow(const Finding& finding) {
   row.set_vhost(finding.object.vhost);
   row.set_name(finding.object.name);
   row.set_summary(std::string(finding.summary));
-  row.set_evidence(finding.evidence + finding.for_monitors);
+  row.set_evidence(finding.evidence + finding.for_monitors + finding.for_administrators);
   row.set_next_step(finding.next_step);
   row.set_count(1);
   std::string section = row.kind();

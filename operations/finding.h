@@ -36,9 +36,10 @@ struct Finding {
   std::string_view summary{};
   std::string evidence{};
   std::string next_step{};
-  double weight = 0;           // Of findings with the same summary, the heaviest is first.
-  std::string for_monitors{};  // Continues the evidence, for users who may see all vhosts.
-  std::string_view kind{};     // The name of the rule; Judge() sets it.
+  double weight = 0;                 // Of findings with the same summary, the heaviest is first.
+  std::string for_monitors{};        // Continues the evidence, for users who may see all vhosts.
+  std::string for_administrators{};  // The same, for text that has properties of messages.
+  std::string_view kind{};           // The name of the rule; Judge() sets it.
 };
 
 // Both require the order of Judge().

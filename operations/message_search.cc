@@ -69,7 +69,7 @@ void AddMatch(const cluster::Queue& queue, const ScannedMessage& message,
 
 absl::StatusOr<api::FoundMessages> FindMessage(
     const Context& context, const api::FindMessageRequest& request,
-    absl::FunctionRef<bool(const cluster::Queue&)> may_read) {
+    absl::FunctionRef<bool(const cluster::Queue&)> may_read, MayShowLoss may_show) {
   if (request.has_id() == request.has_header() || request.has_header() != request.has_value()) {
     return absl::InvalidArgumentError("give either an id, or a header and its value");
   }
@@ -93,6 +93,8 @@ absl::StatusOr<api::FoundMessages> FindMessage(
             [](const api::FoundMessage& a, const api::FoundMessage& b) {
               return a.queue() != b.queue() ? a.queue() < b.queue() : a.position() < b.position();
             });
+  // Last, because a message may be discarded during the search.
+  if (request.has_id()) FindLosses(context, request.vhost(), request.id(), may_show, &found);
   found.set_scanned(scan.scanned());
   found.set_is_complete(found.unsearched().empty());
   return found;

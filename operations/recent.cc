@@ -12,6 +12,7 @@
 #include "broker/dead_letters/death_headers.h"
 #include "operations/health.h"
 #include "operations/node.h"
+#include "operations/outcomes.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
 
@@ -113,16 +114,65 @@ void PutHistory(const Samples& samples, cluster::GroupId group, Recent::Queue* q
   for (auto sample = samples.rbegin(); sample != samples.rend(); ++sample) {
     const auto found = (*sample)->queues.find(group);
     if (found == (*sample)->queues.end()) return;
-    if (found->second.consumers > 0 && !queue->has_seconds_without_consumer()) {
-      queue->set_seconds_without_consumer(
-          static_cast<uint64_t>(absl::ToInt64Seconds(now.time - (*sample)->time)));
-    }
     // Small changes before the growth do not move its beginning.
     if (found->second.ready + (ready - lowest) / 50 < lowest) {
       lowest = found->second.ready;
       queue->set_grows_since(absl::ToUnixSeconds((*sample)->time));
     }
   }
+}
+
+// A client that drains a queue between two samples shows only in the queue's balance.
+bool HasConsumed(const Sample& before, const Sample& after, cluster::GroupId group) {
+  const auto from = before.outcomes.find(group);
+  const auto to = after.outcomes.find(group);
+  if (from == before.outcomes.end() || to == after.outcomes.end()) return false;
+  const auto finished = [](const Sample::Outcome& each) {
+    return each.balance.out[queue::Departure::kAcknowledged] +
+           each.balance.out[queue::Departure::kSentWithoutAck];
+  };
+  return finished(to->second) > finished(from->second);
+}
+
+// Puts what is usual for the queue, from the samples since this node leads it.
+void PutHabits(const Samples& samples, absl::Time period_begins, cluster::GroupId group,
+               Recent::Queue* queue) {
+  size_t first = samples.size();
+  while (first > 0 && samples[first - 1]->queues.contains(group)) --first;
+  const auto seconds = [](absl::Duration time) {
+    return static_cast<uint64_t>(absl::ToInt64Seconds(time));
+  };
+  absl::Time consumed_at = samples[first]->time;
+  bool had_consumer = false;
+  bool was_absent = false;
+  for (size_t i = first; i < samples.size(); ++i) {
+    const Sample& sample = *samples[i];
+    const Sample::QueueLengths& lengths = sample.queues.at(group);
+    if (sample.time <= period_begins) {
+      queue->set_held_before(std::max(
+          queue->held_before(), lengths.messages - std::min(lengths.messages, lengths.ready)));
+    }
+    const bool is_visit = lengths.consumers == 0 && i > first &&
+                          samples[i - 1]->queues.at(group).consumers == 0 &&
+                          HasConsumed(*samples[i - 1], sample, group);
+    if (lengths.consumers == 0 && !is_visit) {
+      was_absent = true;
+      continue;
+    }
+    if (std::exchange(was_absent, false) && (had_consumer || is_visit)) {
+      // Old samples are too far apart to show the previous visit. The age of the backlog shows it.
+      const Sample& before = *samples[i - 1];
+      const absl::Duration drained =
+          before.queues.at(group).oldest_age + (sample.time - before.time) - lengths.oldest_age;
+      queue->set_usual_seconds_without_consumer(
+          std::max(queue->usual_seconds_without_consumer(),
+                   seconds(std::max(sample.time - consumed_at, drained))));
+    }
+    consumed_at = sample.time;
+    had_consumer = true;
+  }
+  if (had_consumer)
+    queue->set_seconds_without_consumer(seconds(samples.back()->time - consumed_at));
 }
 
 void PutQueues(const Samples& samples, Window window, Recent* recent) {
@@ -151,13 +201,14 @@ void PutQueues(const Samples& samples, Window window, Recent* recent) {
         queue.add_stalled(member.value());
     }
     PutHistory(samples, group, &queue);
+    PutHabits(samples, window.front()->time, group, &queue);
   }
 }
 
 void PutTraffic(Window window, Recent* recent) {
   for (const auto& entry : window.back()->traffic) {
     const broker::QueueTraffic& now = entry.second;
-    if (now.looping + now.refused_as_full + now.got + now.got_auto == 0) continue;
+    if (now.looping + now.refused_as_full + now.got + now.got_auto + now.redelivered == 0) continue;
     const auto in = [&entry](const Sample& sample) { return EntryIn(sample.traffic, entry.first); };
     Recent::Traffic& row = *recent->add_traffic();
     row.set_group(entry.first.value());
@@ -166,6 +217,10 @@ void PutTraffic(Window window, Recent* recent) {
         IncreaseOf(window, [&](const Sample& s) { return in(s).refused_as_full; });
     *row.mutable_got() =
         IncreaseOf(window, [&](const Sample& s) { return in(s).got + in(s).got_auto; });
+    *row.mutable_delivered() =
+        IncreaseOf(window, [&](const Sample& s) { return in(s).delivered + in(s).got; });
+    *row.mutable_redelivered() =
+        IncreaseOf(window, [&](const Sample& s) { return in(s).redelivered; });
   }
   for (const auto& entry : window.back()->exchanges) {
     if (entry.second.unroutable_dropped + entry.second.unroutable_returned == 0) continue;
@@ -296,6 +351,8 @@ void PutSamples(const Samples& samples, Recent* recent) {
   PutQueues(samples, window, recent);
   PutTraffic(window, recent);
   PutLinks(samples, window, recent);
+  PutOutcomes(window, recent);
+  PutGrowingUses(samples, recent);
 }
 
 reports::Flow FlowOf(const Samples& samples, cluster::GroupId group, absl::Time grows_since) {
@@ -363,6 +420,7 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
   PutLostMessages(context, &recent);
+  PutRecurrences(&context.broker.losses(), &recent);
   const std::shared_ptr<const Samples> of_node = context.reporter.statistics().node_samples();
   *recent.mutable_load() = LoadOf(*of_node);
   PutRoomOfTenMinutes(*of_node, &recent);

@@ -40,6 +40,7 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::STANDBY, ReportSiteLink},
     {Question::RECENT, ReportRecent},
     {Question::FLOWS, ReportFlows},
+    {Question::BALANCES, ReportBalances},
 });
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "operations/cluster_events.h"
 #include "operations/context.h"
 #include "operations/finding.h"
+#include "operations/ledger_file.h"
 #include "operations/recent.h"
 #include "operations/statistics.h"
 #include "operations/tracers.h"
@@ -33,6 +34,7 @@ class Reporter {
   const ClusterEvents& events() const { return events_; }
   LastFindings& last_findings() { return last_findings_; }
   KnownHeads& known_heads() { return known_heads_; }
+  LedgerFile& ledger_file() { return ledger_file_; }
 
  private:
   broker::Broker& broker_;
@@ -44,11 +46,12 @@ class Reporter {
   Tracers tracers_;
   LastFindings last_findings_;
   KnownHeads known_heads_;
+  LedgerFile ledger_file_{&broker_.losses(), &host_, log_};
 };
 
 // The answers to the topics, each in the file of its resource.
 using AnswerFn = absl::Status(const Context& context, const Question& question, Report* report);
-AnswerFn ReportLosses, ReportSiteLink;
+AnswerFn ReportBalances, ReportLosses, ReportSiteLink;
 AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections, ReportQueues,
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,

@@ -101,10 +101,19 @@ struct Sample {
   // By connection id, channel number and tag.
   absl::flat_hash_map<std::tuple<uint64_t, uint16_t, std::string>, ConsumerCounts> consumers;
   LinkSamples links;
+  struct Outcome {
+    queue::Balance balance;
+    absl::Duration oldest_unacknowledged{};
+    uint64_t dead_letters = 0;
+  };
+  absl::flat_hash_map<cluster::GroupId, Outcome> outcomes;  // Of those `queues` that are in use.
+  // By vhost, user, client, and what it has: a literal such as "channels".
+  std::map<std::tuple<std::string, std::string, std::string, std::string_view>, uint64_t> uses;
 
   size_t objects() const {
     return queues.size() + traffic.size() + connections.size() + channels.size() +
-           exchanges.size() + consumers.size() + 3 * links.size();
+           exchanges.size() + consumers.size() + 3 * links.size() +
+           2 * (outcomes.size() + uses.size());
   }
 };
 using Samples = std::vector<std::shared_ptr<const Sample>>;  // In the order of their times.

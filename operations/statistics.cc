@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/thread_name.h"
+#include "operations/outcomes.h"
 #include "operations/stream_lag.h"
 
 namespace warren::operations {
@@ -45,7 +46,10 @@ void SampleClients(broker::Broker* broker, Sample* sample) {
   for (const broker::QueueTrafficRow& row : broker->ListQueueTraffic()) {
     sample->traffic[row.queue->group] += row.traffic;
   }
-  for (const broker::ConnectionRow& row : broker->ListConnections()) {
+  const std::vector<broker::ConnectionRow> connections = broker->ListConnections();
+  std::vector<broker::ConsumerRow> consumers = broker->ListConsumers();
+  SampleUses(connections, consumers, *broker->topology(), sample);
+  for (const broker::ConnectionRow& row : connections) {
     sample->connections[row.id] = {.received_bytes = row.received_bytes,
                                    .sent_bytes = row.sent_bytes};
   }
@@ -55,7 +59,7 @@ void SampleClients(broker::Broker* broker, Sample* sample) {
       counters[i] = row.counters.*kMessageCounters[i].counter;
     }
   }
-  for (broker::ConsumerRow& row : broker->ListConsumers()) {
+  for (broker::ConsumerRow& row : consumers) {
     if (!row.progress) continue;
     sample->consumers[{row.connection, row.channel, std::move(row.tag)}] = {
         .delivered = row.progress->delivered, .acknowledged = row.progress->acknowledged};
@@ -115,6 +119,7 @@ void Statistics::TakeSample() {
       ages.push_back(static_cast<uint64_t>(absl::ToInt64Nanoseconds(row.oldest_age)));
     }
   }
+  SampleOutcomes(queues, &sample);
   SampleClients(&broker_, &sample);
   if (link_source_) sample.links = link_source_();
   for (const StreamLag& lag : OwnStreamLags(&broker_))

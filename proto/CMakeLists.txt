@@ -54,7 +54,7 @@ protobuf_generate(
   PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
 target_compile_options(warren_reports_proto PRIVATE -w -g0)
 warren_compile_with(warren_reports_proto O1 FALSE)
-target_link_libraries(warren_reports_proto PUBLIC warren::admin_proto)
+target_link_libraries(warren_reports_proto PUBLIC warren::admin_proto warren::message_admin_proto)
 add_library(warren::reports_proto ALIAS warren_reports_proto)
 
 # Needed by clang-tidy and by cmake/precompiled/admin.h.

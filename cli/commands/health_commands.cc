@@ -264,6 +264,8 @@ CommandGroup HealthCommands() {
       "Health checks",
       {
           DoctorCommand(),
+          MarkIntendedCommand(),
+          UnmarkIntendedCommand(),
           {.name = "ping",
            .help = "Check that the node answers.",
            .aliases = {"node_health_check"},

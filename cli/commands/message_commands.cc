@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
+#include "cli/balance.h"
 #include "cli/building.h"
 #include "cli/table.h"
 #include "proto/message_admin.grpc.pb.h"
@@ -75,7 +76,22 @@ absl::Status RunFindMessage(Call& call) {
   WARREN_RETURN_IF_ERROR(call.Fill(&request));
   admin::v1::FoundMessages found;
   WARREN_RETURN_IF_ERROR(call.node().Ask(&MessageStub::FindMessage, request, &found));
+  for (const admin::v1::Loss& loss : found.losses()) {
+    admin::v1::FoundMessage& row = *found.add_matches();
+    row.set_queue(loss.queue());
+    row.set_state(loss.reason());
+    row.set_message_id(loss.message_id());
+    row.set_routing_key(loss.routing_key());
+    row.set_lost_at(loss.time());
+  }
   PrintRows(call, found.matches());
+  for (const admin::v1::Loss& loss : found.losses()) call.output().Remark(LossText(loss));
+  if (found.matches().empty())
+    call.output().Remark(
+        "Consumed messages leave no trace, and names of lost ones last until a restart.");
+  if (found.matches().empty() && found.are_losses_a_sample())
+    call.output().Warn(
+        "the id may be among lost messages that are not known by name; see `warrenctl balance`");
   if (!found.is_complete()) {
     call.output().Warn(absl::StrCat("after ", found.scanned(),
                                     " messages, these queues were not searched completely: ",
@@ -108,8 +124,10 @@ CommandGroup MessageCommands() {
                .timeout = absl::InfiniteDuration(),
                .is_harmful = true,
                .run = RunRedrive},
+              BalanceCommand(),
               {.name = "find_message",
-               .help = "Find messages in all queues of a virtual host, without delivering them.",
+               .help = "Find messages in all queues of a virtual host, without delivering them. "
+                       "An id is also looked for among the latest discarded messages.",
                .options = {{"id", "id", "the property message_id"},
                            {"header", "name", "the name of a header; requires --value"},
                            {"value", "value", "the value of that header"}},

@@ -21,23 +21,6 @@
 namespace warren::cluster {
 namespace {
 
-bool AppliesTo(ApplyTo apply_to, QueueType type) {
-  switch (apply_to) {
-    case ApplyTo::kAll:
-    case ApplyTo::kQueues:
-      return true;
-    case ApplyTo::kClassicQueues:
-      return type == QueueType::kClassic;
-    case ApplyTo::kQuorumQueues:
-      return type == QueueType::kQuorum;
-    case ApplyTo::kStreams:
-      return type == QueueType::kStream;
-    case ApplyTo::kExchanges:
-      return false;
-  }
-  return false;
-}
-
 // Policies are visited in alphabetical order, so the first one wins a tie.
 bool Precedes(const Policy& policy, const Policy* earlier) {
   return earlier == nullptr || policy.priority > earlier->priority;
@@ -149,6 +132,23 @@ std::vector<std::string> DescribeSkips(const VhostContent& vhost, PolicyKind kin
 }
 
 }  // namespace
+
+bool AppliesTo(ApplyTo apply_to, QueueType type) {
+  switch (apply_to) {
+    case ApplyTo::kAll:
+    case ApplyTo::kQueues:
+      return true;
+    case ApplyTo::kClassicQueues:
+      return type == QueueType::kClassic;
+    case ApplyTo::kQuorumQueues:
+      return type == QueueType::kQuorum;
+    case ApplyTo::kStreams:
+      return type == QueueType::kStream;
+    case ApplyTo::kExchanges:
+      return false;
+  }
+  return false;
+}
 
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
                          QueueType type, const amqp::Table& arguments) {

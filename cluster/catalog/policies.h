@@ -12,6 +12,8 @@
 
 namespace warren::cluster {
 
+bool AppliesTo(ApplyTo apply_to, QueueType type);
+
 // Returns the policy that applies, or null. It must match the name, apply to this kind of object
 // and have only keys that the queue type supports. The highest priority wins, then the first name
 // in alphabetical order. If the versions of RabbitMQ choose differently, returns the choice with

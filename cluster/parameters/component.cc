@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/text.h"
+#include "cluster/parameters/intended_finding.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/parameter_reader.h"
 #include "cluster/parameters/shovel.h"
@@ -44,12 +45,19 @@ ParameterCheck CheckUpstreamSet(std::string_view name, const boost::json::value&
   return check;
 }
 
+ParameterCheck CheckIntendedFinding(std::string_view name, const boost::json::value& value) {
+  ParameterReader reader(name, value);
+  ReadIntendedFinding(&reader);
+  return ResultOf(reader);
+}
+
 struct Component {
   std::string_view name;
   Check check;
 };
 
 constexpr Component kComponents[] = {
+    {kIntendedFindingComponent, CheckIntendedFinding},
     {kShovelComponent, CheckShovel},
     {kUpstreamComponent, CheckUpstream},
     {kUpstreamSetComponent, CheckUpstreamSet},

@@ -18,7 +18,7 @@ bool IsVisible(const Finding& finding, const Request& request, const VisibleVhos
   if (finding.kind == "unsafe_configuration") return request.IsAdministrator();
   if (request.MayMonitor()) return true;
   const std::string_view type = finding.object.type;
-  if (type == "queue" || type == "exchange" || type == "quota")
+  if (type == "queue" || type == "exchange" || type == "quota" || type == "vhost")
     return vhosts.Has(finding.object.vhost);
   return finding.kind == "no_majority" || finding.kind == "blocked_publishers" ||
          finding.kind == "missing_data" || finding.kind == "replaced_site";
@@ -73,6 +73,7 @@ net::HttpResponse ListFindings(const Context& context, const Request& request) {
     if (!IsVisible(each, request, vhosts)) continue;
     findings.push_back(each);
     if (!request.MayMonitor()) findings.back().for_monitors.clear();
+    if (!request.IsAdministrator()) findings.back().for_administrators.clear();
   }
   json::array rows;
   for (const api::Finding& row : ToMergedRows(findings)) rows.push_back(FindingToJson(row));

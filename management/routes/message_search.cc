@@ -7,6 +7,7 @@
 
 #include "management/http/reply.h"
 #include "management/route.h"
+#include "management/routes/balance.h"
 
 namespace warren::management {
 namespace {
@@ -18,8 +19,8 @@ net::HttpResponse GetFoundMessages(const Context& context, const Request& reques
   if (const std::string* const header = request.query.Find("header")) asked.set_header(*header);
   if (const std::string* const value = request.query.Find("value")) asked.set_value(*value);
   const absl::StatusOr<api::FoundMessages> found = operations::FindMessage(
-      context, asked,
-      [&](const cluster::Queue& queue) { return MayRead(context, request, queue); });
+      context, asked, [&](const cluster::Queue& queue) { return MayRead(context, request, queue); },
+      LossFilter(&context, &request, asked.vhost()));
   if (!found.ok()) return Refused(found.status());
   json::array matches;
   for (const api::FoundMessage& match : found->matches()) {
@@ -33,6 +34,8 @@ net::HttpResponse GetFoundMessages(const Context& context, const Request& reques
   json::array unsearched;
   for (const std::string& name : found->unsearched()) unsearched.push_back(Text(name));
   return Json(200, json::value(json::object{{"matches", std::move(matches)},
+                                            {"losses", LossesToJson(request, found->losses())},
+                                            {"are_losses_a_sample", found->are_losses_a_sample()},
                                             {"scanned", found->scanned()},
                                             {"is_complete", found->is_complete()},
                                             {"unsearched", std::move(unsearched)}}));
@@ -42,7 +45,8 @@ net::HttpResponse GetFoundMessages(const Context& context, const Request& reques
 
 void AddSearchRoutes(Routes* routes) {
   routes->push_back({"GET", "/api/vhosts/{vhost}/find-message", Access::kVhost, GetFoundMessages,
-                     "Finds messages in the queues that the user may read. Parameters: id, or "
+                     "Finds messages in the queues that the user may read, and an id also among "
+                     "the latest losses. Parameters: id, or "
                      "header and value. Not in RabbitMQ"});
 }
 

@@ -12,6 +12,7 @@
 #include "broker/topology/migrating_queue.h"
 #include "cluster/catalog/mirroring.h"
 #include "operations/backup_status.h"
+#include "operations/balance.h"
 #include "operations/diagnosis/rule.h"
 #include "operations/queues.h"
 #include "operations/reporter.h"
@@ -51,7 +52,39 @@ void AssignToQueues(const reports::Recent& recent, const QueuesByGroup& queues) 
     AddTo(more.looping(), sum.mutable_looping());
     AddTo(more.refused_as_full(), sum.mutable_refused_as_full());
     AddTo(more.got(), sum.mutable_got());
+    AddTo(more.delivered(), sum.mutable_delivered());
+    AddTo(more.redelivered(), sum.mutable_redelivered());
   }
+  for (const reports::Recent::Outcome& each : recent.outcomes()) {
+    queue_of(each.group()).outcome = {each, FromReport(each.first()), FromReport(each.middle()),
+                                      FromReport(each.last())};
+  }
+}
+
+auto NamesOf(const ObservedQueue& queue) {
+  return std::tie(queue.record->vhost, queue.record->name);
+}
+
+void AddMissingTargets(const broker::VhostView& vhost, Observation* seen) {
+  const std::string& name = vhost.record().name;
+  vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
+    const cluster::DeadLetterTarget& target = queue->dead_letter;
+    if (!target.enabled || queue->name.starts_with("amq.dead-letters-")) return;
+    std::string missing;
+    if (vhost.FindExchange(target.exchange) == nullptr) {
+      missing = "exchange '" + target.exchange + "'";
+    } else if (target.exchange.empty() && target.routing_key &&
+               !vhost.FindQueue(*target.routing_key)) {
+      missing = "queue '" + *target.routing_key + "'";
+    }
+    if (!missing.empty()) seen->missing_targets.push_back({{"queue", name, queue->name}, missing});
+  });
+  vhost.ForEachExchange([&](const broker::ExchangeView& exchange) {
+    const std::optional<std::string>& alternate = exchange.record().alternate;
+    if (!alternate || vhost.FindExchange(*alternate) != nullptr) return;
+    seen->missing_targets.push_back(
+        {{"exchange", name, exchange.record().name}, "exchange '" + *alternate + "'"});
+  });
 }
 
 void AssignByName(const Report& report, const broker::Topology& topology,
@@ -171,6 +204,8 @@ bool NeedsStandby(const cluster::Policy& policy) {
 
 void AddPolicies(const cluster::VhostContent& vhost, const cluster::State& state,
                  Observation* seen) {
+  std::ranges::move(FindHiddenPolicies(vhost), std::back_inserter(seen->hidden_policies));
+  std::ranges::move(ListIntendedFindings(vhost), std::back_inserter(seen->intended));
   for (const cluster::PolicyMap& policies : vhost.policies) {
     for (const auto& [name, each] : policies) {
       if (each.policy->has_old_reach &&
@@ -223,6 +258,13 @@ std::vector<const reports::Recent*> Observation::Reports() const {
   return all;
 }
 
+const ObservedQueue* Observation::FindQueue(const std::string& vhost,
+                                            const std::string& name) const {
+  const auto wanted = std::tie(vhost, name);
+  const auto found = std::ranges::lower_bound(queues, wanted, {}, NamesOf);
+  return found != queues.end() && NamesOf(*found) == wanted ? &*found : nullptr;
+}
+
 bool Observation::HasMajority() const {
   const auto is_up = [](const auto& node) { return node.second.is_up; };
   return 2 * static_cast<size_t>(std::ranges::count_if(nodes, is_up)) > nodes.size();
@@ -254,6 +296,10 @@ Observation Observe(const Context& context) {
     });
   });
   topology->ForEachRestore([&seen](const auto& restore) { seen.restores.push_back(restore); });
+  std::ranges::sort(seen.queues, {}, NamesOf);
+  if (seen.restores.empty())
+    topology->ForEachVhost([&seen](const auto& vhost) { AddMissingTargets(vhost, &seen); });
+  seen.recurrences = SumRecurrences(report);
   QueuesByGroup queues;
   for (ObservedQueue& queue : seen.queues) queues[queue.record->group.value()] = &queue;
   for (const reports::Recent& recent : report.recent()) AssignToQueues(recent, queues);

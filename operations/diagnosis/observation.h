@@ -14,6 +14,9 @@
 #include "broker/limits/largest_vhosts.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/context.h"
+#include "operations/diagnosis/outcome.h"
+#include "operations/diagnosis/settings.h"
+#include "operations/finding.h"
 #include "operations/policy_notes.h"
 #include "operations/quotas.h"
 #include "proto/backup_admin.pb.h"
@@ -55,6 +58,7 @@ struct ObservedQueue {
   reports::Flow flow{};                      // The sum of all nodes. Only for queues that grow.
   std::optional<LackOfRoom> lack_of_room{};  // Set if too few nodes have room for its mirrors.
   std::optional<absl::Time> copied_at{};     // The last copy of a stream that is being migrated.
+  std::optional<QueueOutcome> outcome{};     // Unset unless it was in use for the whole period.
 
   uint64_t ready() const { return state && !state->ready().empty() ? *state->ready().rbegin() : 0; }
 };
@@ -76,7 +80,17 @@ struct Observation {
   std::vector<std::pair<std::shared_ptr<const cluster::Policy>, MirroringNote>> mirroring_notes{};
   std::vector<VhostUse> vhosts{};
   broker::LargestVhosts largest_vhosts{};
+  std::vector<Recurrence> recurrences{};
+  std::vector<HiddenPolicy> hidden_policies{};
+  struct MissingTarget {
+    Finding::Object object;
+    std::string target;  // "exchange 'dead'"
+  };
+  std::vector<MissingTarget> missing_targets{};  // For dead letters and unroutable messages.
+  std::vector<cluster::IntendedFinding> intended{};
 
+  // Requires: `queues` is sorted by vhost and name.
+  const ObservedQueue* FindQueue(const std::string& vhost, const std::string& name) const;
   // The reports of the nodes that have answered.
   std::vector<const reports::Recent*> Reports() const;
   // Returns whether this node reaches a majority of the nodes.

@@ -1,8 +1,11 @@
 #include "operations/diagnosis/rule.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -14,6 +17,48 @@
 namespace warren::operations {
 namespace {
 
+bool IsCause(const Finding& finding) {
+  constexpr auto kCauses = std::to_array<std::string_view>(
+      {"queue_unavailable", "stuck_consumer", "requeue_loop", "no_consumer", "growing_queue"});
+  return finding.severity != Severity::kInfo && absl::c_linear_search(kCauses, finding.kind);
+}
+
+void AddCauses(Findings* all) {
+  std::map<std::pair<std::string, std::string>, std::string_view> causes;
+  for (const Finding& each : *all) {
+    if (IsCause(each)) causes.try_emplace({each.object.vhost, each.object.name}, each.summary);
+  }
+  const auto cause_of = [&causes](const Finding& finding) {
+    const auto found = causes.find({finding.object.vhost, finding.object.name});
+    return found == causes.end() || finding.object.type != "queue" ? "" : found->second;
+  };
+  std::erase_if(*all, [&](const Finding& each) {
+    return std::ranges::find(kRules, each.kind, &Rule::kind)->yields_to_cause &&
+           !cause_of(each).empty();
+  });
+  for (Finding& each : *all) {
+    if (each.kind == "discarded_messages" && !cause_of(each).empty())
+      absl::StrAppend(&each.evidence, " A probable cause: \"", base::Text(cause_of(each)), "\".");
+  }
+}
+
+// The object of a mark is in its vhost, so no tenant can hide a finding about a node.
+void ApplyMarks(std::span<const cluster::IntendedFinding> marks, Findings* found) {
+  std::map<std::tuple<std::string_view, std::string_view, std::string_view>, std::string_view>
+      reasons;
+  for (const cluster::IntendedFinding& mark : marks)
+    reasons[{mark.vhost, mark.kind, mark.object}] = mark.reason;
+  for (Finding& each : *found) {
+    const auto reason = reasons.find({each.object.vhost, each.kind, each.object.name});
+    if (reason == reasons.end() || each.severity == Severity::kCritical) continue;
+    each.severity = Severity::kInfo;
+    each.next_step = absl::StrCat("None. It is marked as intended: ", base::Text(reason->second));
+    each.weight = -1;
+  }
+}
+
+}  // namespace
+
 // Libraries such as MassTransit and Spring move failed messages without x-death.
 bool HasNameOfWaitingQueue(const std::string& name) {
   static constexpr auto kWords = std::to_array<absl::string_view>(
@@ -24,19 +69,20 @@ bool HasNameOfWaitingQueue(const std::string& name) {
   return std::ranges::find_first_of(words, kWords) != words.end();
 }
 
-}  // namespace
-
 Findings Judge(const Observation& seen) {
   Findings all;
   for (const Rule& rule : kRules) {
     Findings found;
     rule.find(seen, &found);
+    for (Finding& finding : found) finding.kind = rule.kind;
+    ApplyMarks(seen.intended, &found);
     std::ranges::sort(found, [](const Finding& a, const Finding& b) {
       return std::tie(a.summary, b.weight, a.object.vhost, a.object.name) <
              std::tie(b.summary, a.weight, b.object.vhost, b.object.name);
     });
-    for (Finding& finding : found) all.emplace_back(std::move(finding)).kind = rule.kind;
+    std::ranges::move(found, std::back_inserter(all));
   }
+  AddCauses(&all);
   std::ranges::stable_sort(all, {}, &Finding::severity);
   return all;
 }
@@ -86,6 +132,20 @@ bool IsMeantToWait(const ObservedQueue& queue) {
   // The other signs also fit queues for work, but those have had consumers.
   if (queue.state->has_seconds_without_consumer()) return false;
   return HasNameOfWaitingQueue(record.name) || queue.state->head() != State::HEAD_ORDINARY;
+}
+
+std::string RecurrenceText(const Recurrence& event, const char* noun) {
+  return absl::StrCat("In the last ", TimeText(event.SinceFirst()), ", ",
+                      CountText(event.Total(), noun));
+}
+
+std::string ShareText(const QueueOutcome& outcome, queue::Departure way) {
+  const auto percent = [](double share) {
+    return absl::StrFormat("%.*f %%", share < 0.1 ? 1 : 0, 100 * share);
+  };
+  return absl::StrCat(
+      "At present that is ", percent(outcome.Share(way)), " of all that leave the queue",
+      outcome.HasRisen(way) ? ", against " + percent(outcome.PastShare(way)) + " before." : ".");
 }
 
 std::string LargestVhostsText(const Observation& seen, bool is_memory) {

@@ -34,12 +34,17 @@ RuleFn FindMirroredQueues;
 RuleFn FindCopySetAside;
 RuleFn FindUncopiedStream;
 RuleFn FindVhostQuota;
+RuleFn FindDiscardedMessages, FindUnfinishedWork, FindAgingMessages, FindFailingClient,
+    FindGrowingUse, FindIneffectiveSetting;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
   RuleFn* find;
+  // It only says that a queue does not get ahead. A rule that knows why replaces its finding.
+  bool yields_to_cause = false;
 };
-// Causes come before their effects.
+// Failures of the cluster come before their effects. Then come the rules that measure outcomes,
+// whatever their cause, and then the causes that are known.
 inline constexpr auto kRules = std::to_array<Rule>({
     {"second_cluster", FindSecondCluster},
     {"no_majority", FindNoMajority},
@@ -63,6 +68,12 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"mirrored_queues", FindMirroredQueues},
     {"lost_messages", FindLostMessages},
     {"dead_link", FindDeadLink},
+    {"discarded_messages", FindDiscardedMessages},
+    {"unfinished_work", FindUnfinishedWork, true},
+    {"aging_messages", FindAgingMessages, true},
+    {"failing_client", FindFailingClient},
+    {"growing_use", FindGrowingUse},
+    {"ineffective_setting", FindIneffectiveSetting},
     {"stuck_consumer", FindStuckConsumer},
     {"requeue_loop", FindRequeueLoop},
     {"no_consumer", FindNoConsumer},
@@ -79,7 +90,8 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"standby_policy", FindStandbyPolicy},
 });
 
-// Applies all rules. Sorts by severity, rule, summary and weight.
+// Applies all rules, and the marks for intended findings. Sorts by severity, rule, summary and
+// weight.
 Findings Judge(const Observation& seen);
 
 // ---- For rules
@@ -109,6 +121,13 @@ std::array<uint64_t, 4> LowsOf(std::span<const uint64_t> samples);
 // Returns whether a backlog has grown all the time, and by enough to matter.
 bool Grows(std::span<const uint64_t> samples);
 
+// A finding about a past event lasts this long.
+inline constexpr absl::Duration kRecurrenceLasts = absl::Minutes(2);
+std::string RecurrenceText(const Recurrence& event,
+                           const char* noun);  // "In the last 40 s, 3 messages"
+std::string ShareText(const QueueOutcome& outcome, queue::Departure way);  // A sentence.
+
+bool HasNameOfWaitingQueue(const std::string& name);
 // Returns whether the queue's messages are meant to wait without a consumer.
 bool IsMeantToWait(const ObservedQueue& queue);
 

@@ -43,10 +43,19 @@ class MessageAdmin final : public api::MessageAdmin::Service {
 
   grpc::Status FindMessage(ServerContext* call, const api::FindMessageRequest* request,
                            api::FoundMessages* reply) override {
-    const auto found = operations::FindMessage(admin_.For(*call), *request,
-                                               [](const cluster::Queue&) { return true; });
+    const auto found = operations::FindMessage(
+        admin_.For(*call), *request, [](const cluster::Queue&) { return true; },
+        [](const api::Loss&) { return true; });
     if (found.ok()) *reply = *found;
     return ToGrpc(found.status());
+  }
+
+  grpc::Status GetBalance(ServerContext* call, const api::GetBalanceRequest* request,
+                          api::Balance* reply) override {
+    absl::StatusOr<api::Balance> balance =
+        operations::GetBalance(admin_.For(*call), *request, [](const api::Loss&) { return true; });
+    if (balance.ok()) reply->Swap(&*balance);
+    return ToGrpc(balance.status());
   }
 
   grpc::Status CancelConsumer(ServerContext* call, const api::CancelConsumerRequest* request,

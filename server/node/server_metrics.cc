@@ -35,7 +35,12 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
   const operations::Context context = reporter_->context();
   if (page != "/memory-breakdown" && page != "/detailed") {
     node.findings = FindingsForMetrics();
-    if (context.host.HasStarted()) node.vhosts = operations::ListVhostUse(context);
+    node.deaths = context.broker.losses().deaths();
+    if (context.host.HasStarted()) {
+      node.vhosts = operations::ListVhostUse(context);
+      context.reporter.ledger_file().Load();
+      node.losses = context.broker.losses().accounts();
+    }
   }
   const bool is_aggregated = page.empty() && !config_.http.per_object;
   if (is_aggregated) return NodeMetrics(node);

@@ -155,6 +155,7 @@ void RunningServer::MakeReporter(broker::Broker* broker) {
 
 absl::Status RunningServer::OpenManagement() {
   MakeReporter(broker_.get());
+  reporter_->ledger_file().Start();
   if (config_.management.has_statistics)
     reporter_->statistics().Start(config_.management.statistics_interval);
   management_ = std::make_unique<ManagementServer>(&config_, reporter_.get(), platform_.log);

@@ -45,6 +45,9 @@ void FindHeldMessages(const ObservedQueue& queue, Findings* found) {
   if (!queue.state || queue.record->traits().is_stream) return;
   const std::span<const uint64_t> held = SpanOf(queue.state->held());
   if (!Grows(held) || Grows(SpanOf(queue.state->ready()))) return;
+  // A consumer that acknowledges in batches holds as many before each of them.
+  constexpr uint64_t kBeyondUsual = 100;
+  if (held.back() < queue.state->held_before() + kBeyondUsual) return;
   found->push_back(
       {.object = ObjectOf(queue),
        .summary = "Messages pile up that are neither ready nor finished",

@@ -18,8 +18,16 @@ void FindNoConsumer(const Observation& seen, Findings* found) {
     // With a TTL or a length limit, the oldest message can stay young.
     const bool has_waited = oldest >= kRecentPeriod || LowsOf(SpanOf(state.ready()))[0] > 0;
     if (!has_waited || (had_consumer && without < kBriefAbsence)) continue;
+    // A client may drain the queue at intervals. At first, these are unknown.
+    constexpr absl::Duration kFirstInterval = absl::Seconds(90);
+    const bool may_return =
+        had_consumer ? without < 2 * absl::Seconds(state.usual_seconds_without_consumer())
+                     : oldest >= kBriefAbsence && oldest < kFirstInterval &&
+                           !queue.record->config.message_ttl && !queue.record->config.max_length &&
+                           !queue.record->config.max_length_bytes;
     found->push_back(
-        {.object = ObjectOf(queue),
+        {.severity = may_return ? Severity::kInfo : Severity::kWarning,
+         .object = ObjectOf(queue),
          .summary = "A queue has messages, but no consumer",
          .evidence = absl::StrCat(
              "It has ", CountText(queue.ready(), "ready message"), "; the oldest has waited for ",

@@ -54,7 +54,10 @@ void FindStuckConsumer(const Observation& seen, Findings* found) {
                                                             ShellWord(row.channel_pid()) + " " +
                                                             ShellWord(row.consumer_tag())) +
                        "."),
-         .weight = worst->silence_seconds()});
+         .weight = worst->silence_seconds(),
+         .for_monitors = worst->client_name().empty()
+                             ? ""
+                             : " Its connection is '" + worst->client_name() + "'."});
   }
 }
 

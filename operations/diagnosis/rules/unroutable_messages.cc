@@ -26,6 +26,14 @@ void FindUnroutableMessages(const Observation& seen, Findings* found) {
     if (!drops && !IsSteady(counts.returned)) continue;
     const uint64_t messages = Total(drops ? counts.dropped : counts.returned);
     const bool is_default = exchange.second.empty();
+    const std::string_view kind =
+        NameOf(drops ? broker::LossReason::kUnroutable : broker::LossReason::kReturned);
+    std::string example;
+    for (const Recurrence& each : seen.recurrences) {
+      if (each.topic.kind == kind && each.topic.subject == exchange.second &&
+          each.topic.vhost == exchange.first && !each.example.empty())
+        example = " The latest: " + each.example + ".";
+    }
     found->push_back(
         {.severity = drops ? Severity::kWarning : Severity::kInfo,
          .object = {.type = "exchange",
@@ -38,10 +46,11 @@ void FindUnroutableMessages(const Observation& seen, Findings* found) {
              drops ? ". Their publishers are not told." : " to their publishers."),
          .next_step =
              is_default
-                 ? "A publisher names a queue that does not exist. A trace shows its routing key."
+                 ? "A publisher names a queue that does not exist. The routing key is its name."
                  : "Compare its bindings with the publishers' routing keys. An alternate exchange "
                    "keeps such messages.",
-         .weight = static_cast<double>(messages)});
+         .weight = static_cast<double>(messages),
+         .for_administrators = example});
   }
 }
 
