@@ -119,7 +119,7 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recent_test.cc  diagnosis/rule_test.cc
+  SOURCES recent_test.cc diagnosis/outcome_rules_test.cc diagnosis/rule_test.cc
     queue_totals_test.cc queue_type_rules_test.cc
     recovery_plan_test.cc restore_additions_test.cc samples_test.cc standby_test.cc
     stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc

@@ -1,6 +1,7 @@
 """Measures how exactly three nodes keep a vhost's rates, and the instructions per message without quotas.
 
-Prints lines `figure NAME VALUE UNIT`. With --against FOLDER, it compares the instructions with that build's.
+Prints lines `figure NAME VALUE UNIT`. With --against FOLDER, it compares the instructions with that build's, and
+with `--only balance`, the rate of a queue that drops its messages and the memory of an idle queue.
 """
 
 import concurrent.futures
@@ -10,6 +11,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import time
 
 from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
 from bench.broker.load import Failed, LoadTool
@@ -22,6 +24,8 @@ RATES = {"message": (1000, 1), "byte": (1000 * SIZE, SIZE)}
 RATE_ERROR_MAX = 0.1
 LOADS = {"transient": ["-s", 100], "quorum": ["-s", 100, "--quorum-queue", "-f", "persistent", "-c", 256]}
 INSTRUCTIONS_RATIO_MAX = 1.01
+DROP_RATIO_MIN = 0.9
+IDLE_QUEUES, IDLE_BYTES_MAX = 10_000, 200
 
 
 def rate_ratio(tool, name, seconds):
@@ -76,8 +80,47 @@ def compare_instructions(tool, options):
                 yield figure
 
 
+def drop_rate(tool, node):
+    summary = tool.run(["-h", node.uri, "-u", "q", "-y", 0, "-z", 4, "--queue-args", "x-max-length=1000", *LOADS["quorum"]], 60)
+    return summary["confirmed"]["total"] / summary["seconds"]
+
+
+def idle_bytes(_, node):
+    before, client = node.group.resident_bytes(), node.client()
+    for number in range(IDLE_QUEUES):
+        client.ask("queue.declare", {"queue": f"q{number}"})
+    time.sleep(6)  # The node takes a sample, and releases free memory.
+    return (node.group.resident_bytes() - before) / IDLE_QUEUES
+
+
+def compare_balance(tool, options):
+    """Yields the names of figures that miss their aim."""
+    def medians(measure):
+        values = {folder: [] for folder in (None, options.against)}
+        for folder in [*values] * options.rounds:
+            node = Node()
+            node.install(folder)
+            with node:
+                values[folder].append(measure(tool, node))
+        return statistics.median(values[None]), statistics.median(values[options.against])
+
+    own, other = medians(drop_rate)
+    print_figure("balance.drops.rate", own, "msg/s")
+    print_figure("balance.drops.ratio", own / other, "ratio")
+    if own / other < DROP_RATIO_MIN:
+        yield "balance.drops"
+    own, other = medians(idle_bytes)
+    print_figure("balance.idle_queue.more", own - other, "bytes")
+    if own - other > IDLE_BYTES_MAX:
+        yield "balance.idle_queue"
+
+
 def run(options, _):
     tool, failures = LoadTool(), []
+    if options.only == "balance":
+        if not options.against:
+            raise Failed("--only balance needs --against")
+        return list(compare_balance(tool, options))
     for name in RATES if options.only != "instructions" else ():
         say(f"measures max-{name}-rate")
         ratio = rate_ratio(tool, name, options.seconds)
@@ -93,7 +136,7 @@ def main(arguments):
     parser = new_parser("quotas", __doc__, compares=False)
     parser.add_argument("--against", metavar="FOLDER", type=pathlib.Path,
                         help="compare the instructions with the warrend in this folder")
-    parser.add_argument("--only", choices=["rates", "instructions"])
+    parser.add_argument("--only", choices=["rates", "instructions", "balance"])
     parser.add_argument("--seconds", type=int, default=60, help="of each rate")
     parser.add_argument("--messages", type=int, default=100_000, help="of each count of instructions")
     parser.add_argument("--rounds", type=int, default=3, help="of counting instructions")

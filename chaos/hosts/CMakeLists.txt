@@ -20,6 +20,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(chaos.engine PROPERTIES
     ENVIRONMENT "CHAOS_DISK_LIBRARY=$<TARGET_FILE:warren-disk-faults>")
+  add_test(NAME chaos.balance
+    COMMAND Python3::Interpreter -m chaos.hosts.balance_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.monitor
     COMMAND Python3::Interpreter -m chaos.hosts.monitor_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -74,7 +74,7 @@ class Publisher(Worker):
 
     async def work(self, channel):
         await channel.ask("confirm.select", {}, "confirm.select-ok")
-        stream = self._ledger.open_stream(self._goes_to, self.name, self.route)
+        stream = self._ledger.open_stream(self._goes_to, self.name, self.route, self._queue)
         waiting = {}  # Delivery tag -> when it was published. The message number is the tag - 1.
 
         def confirm(tag, multiple, accepted):

@@ -17,6 +17,8 @@ import os
 import struct
 import time
 
+from chaos.hosts.balance import History
+
 _HEAD = struct.Struct(">8sIQd")  # Run, stream, number, time of publishing.
 _CONFIRMED, _REFUSED, _RECEIVED = 1, 2, 4
 _EXAMPLES = 10
@@ -24,10 +26,12 @@ _MARGIN = 0.005  # Seconds; times are stored with less precision than they are m
 
 
 class Stream:
-    """Messages are numbered from 0. `queue` is where consumers receive them. `route` names the way to it."""
+    """Messages are numbered from 0. `queue` is where consumers receive them. `route` names the way to it, which
+    begins at `source`."""
 
-    def __init__(self, number, queue, publisher, route):
+    def __init__(self, number, queue, publisher, route, source):
         self.number, self.queue, self.publisher, self.route = number, queue, publisher, route
+        self.source, self.deliveries = source, 0
         self.marks = bytearray()
         self.received_at = array.array("f")  # Seconds since the ledger began; 0: not yet.
         self.settled_at = array.array("f")
@@ -52,8 +56,8 @@ class Ledger:
     def now(self):
         return time.monotonic() - self._began
 
-    def open_stream(self, queue, publisher, route=None):
-        stream = Stream(len(self._streams), queue, publisher, route or f"'{queue}'")
+    def open_stream(self, queue, publisher, route=None, source=None):
+        stream = Stream(len(self._streams), queue, publisher, route or f"'{queue}'", source or queue)
         self._streams.append(stream)
         return stream
 
@@ -93,6 +97,7 @@ class Ledger:
 
     def receive(self, stream, number, now):
         """Returns whether this is the first delivery of the message."""
+        stream.deliveries += 1
         if stream.marks[number] & _RECEIVED:
             self.counts["redelivered"] += 1
             return False
@@ -118,6 +123,17 @@ class Ledger:
                 at = stream.marks.index(_CONFIRMED, at + 1)
                 examples.append(stream.name(at))
         return count, examples
+
+    def histories(self):
+        """Returns {queue: History} for the queues that were published to."""
+        found = {}
+        for stream in self._streams:
+            history, marks = found.setdefault(stream.source, History(stream.queue)), collections.Counter(stream.marks)
+            history.sent += len(stream.marks)
+            history.stored += sum(count for mark, count in marks.items() if mark & (_CONFIRMED | _RECEIVED))
+            history.received += sum(count for mark, count in marks.items() if mark & _RECEIVED)
+            history.deliveries += stream.deliveries
+        return found
 
     def waiting(self, queue):
         """Returns whether a confirmed message has not been received from this queue."""

@@ -6,7 +6,7 @@ import functools
 import threading
 import time
 
-from chaos.hosts import amqp, clients
+from chaos.hosts import amqp, balance, clients
 from chaos.hosts.ledger import Ledger
 
 _QUIET = 0.5  # Seconds without a delivery, after which consumers stop.
@@ -175,6 +175,10 @@ class Load:
         names = [name for name, should_exist in self.ledger.definitions.items() if should_exist is not None]
         return {name: self._call(functools.partial(clients.exists, self._nodes, name))
                 for name in names[-count_max:]}
+
+    def unaccounted(self):
+        """Compares the balances of the queues with the ledger; see balance.compare()."""
+        return balance.compare(self._call(self.ledger.histories), balance.fetch(self._nodes), self._streams)
 
     def close(self):
         """Ends all clients at once."""

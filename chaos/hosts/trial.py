@@ -6,7 +6,7 @@ import dataclasses
 import subprocess
 import time
 
-from chaos.hosts import amqp, load, nemesis, plugins, turns
+from chaos.hosts import amqp, balance, load, nemesis, plugins, turns
 from chaos.hosts.monitor import Monitor
 from chaos.hosts.record import BUCKET, Record, percentile
 from chaos.hosts.stage import Failed, Stage
@@ -36,6 +36,8 @@ class Trial:
         self.left = {}  # Queue -> messages that remained at the end.
         self.existing = {}  # Queue -> whether it exists at the end, for loads that declare and delete queues.
         self.unequal = []  # Queues with replicas that differ at the end.
+        self.unaccounted = None, []  # See balance.compare(). None: the balances were not read.
+        self.why_no_balance = None
         self.rounds = []  # A turns.Round for each pair of turns.
         self.verdicts = []
         self.trouble = None  # Why the run could not be finished.
@@ -73,6 +75,7 @@ class Trial:
             with nemesis.conditions(self.scenario, self.cluster, self.seed) as self._conditions:
                 began, timeout = time.monotonic(), self.scenario.schedule.start_within
                 _start(self.cluster, timeout)
+                self.why_no_balance = balance.why_unavailable(self.cluster)
                 self.record = Record()
                 self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record,
                                        self.scenario.schedule.message_bytes)
@@ -92,6 +95,9 @@ class Trial:
             self.existing = self._load.existing()
             with contextlib.suppress(Failed):
                 stage.await_that(self._are_replicas_equal, 20, "all replicas are equal")
+            if self.why_no_balance is None:
+                with contextlib.suppress(Failed):  # The last acknowledgements may still be under way.
+                    stage.await_that(self._are_all_accounted_for, 10, "the balances agree with the clients", every=0.5)
         except (Failed, load.Failed, amqp.Lost) as failure:
             self.trouble = str(failure)
         except (OSError, RuntimeError, subprocess.SubprocessError) as failure:
@@ -123,16 +129,23 @@ class Trial:
         self.unequal = self.cluster.unequal_replicas(set(self._load.queues))
         return not self.unequal
 
+    def _are_all_accounted_for(self):
+        self.unaccounted = self._load.unaccounted()
+        return self.unaccounted[0] == 0
+
     def _judge(self):
-        for name, check in plugins.find("checks").items():
-            bound = self.scenario.expect[name]
-            measured, examples = check.measure(self)
-            wanted = "" if bound is None else check.BOUND.wanted(bound)
-            passed = bound is None or check.BOUND.holds(measured, bound)
-            if name in self.scenario.must_fail:
-                wanted, passed = f"not {wanted}: this fault must be noticed", not passed
-            self.verdicts.append(Verdict(name, wanted, check.BOUND.show(measured), passed, examples,
-                                         plugins.summary(check)))
+        self.verdicts = [self.verdict_of(name) for name in plugins.find("checks")]
+
+    def verdict_of(self, name):
+        check, bound = plugins.find("checks")[name], self.scenario.expect[name]
+        if why := hasattr(check, "why_skipped") and check.why_skipped(self):
+            return Verdict(name, "", f"skipped, because {why}", True, [], plugins.summary(check))
+        measured, examples = check.measure(self)
+        wanted = "" if bound is None else check.BOUND.wanted(bound)
+        passed = bound is None or check.BOUND.holds(measured, bound)
+        if name in self.scenario.must_fail:
+            wanted, passed = f"not {wanted}: this fault must be noticed", not passed
+        return Verdict(name, wanted, check.BOUND.show(measured), passed, examples, plugins.summary(check))
 
     def _read_leaders(self):
         """Finds out from the nodes' logs which node led each queue, and when."""
@@ -159,6 +172,8 @@ class Trial:
         found.update({f"faults.{kind}": kinds.count(kind) for kind in sorted(set(kinds))})
         if self._is_drained:
             found["lost"] = self.lost()[0]
+        if self.unaccounted[0] is not None:
+            found["unaccounted"] = self.unaccounted[0]
         found.update({name: counts.get(name, 0) for name in ("unexpected", "duplicated")})
         if self.has_links:
             found["duplicated"] = counts.get("repeated", 0)

@@ -16,10 +16,12 @@ _PACE = 0.002
 class Walker(threading.Thread):
     """A thread with one connection. After an error, it connects to the next node.
 
-    `heartbeat` is the timeout of the connection in seconds. Unless it is 0, work() must call keep_alive()."""
+    `heartbeat` is the timeout of the connection in seconds. Unless it is 0, work() must call keep_alive().
+    `settings` are those of Client."""
 
-    def __init__(self, nodes, heartbeat=0):
+    def __init__(self, nodes, heartbeat=0, **settings):
         super().__init__(daemon=True)
+        self._settings = settings
         self._heartbeat, self._sent_at, self._heard_at = heartbeat, 0, 0
         self._nodes = itertools.cycle(nodes)
         self._stops = threading.Event()
@@ -28,7 +30,7 @@ class Walker(threading.Thread):
         while not self._stops.is_set():
             client = None
             try:
-                client = Client(next(self._nodes).server, heartbeat=self._heartbeat)
+                client = Client(next(self._nodes).server, heartbeat=self._heartbeat, **self._settings)
                 self._heard_at = time.monotonic()
                 self.work(client)
             except TROUBLE:

@@ -1,14 +1,46 @@
 """Clients and other activities whose behaviour an incident changes while they run."""
 
 import contextlib
+import itertools
 import threading
 import time
 
 from chaos.hosts.witness import TROUBLE, Walker, ask
+from tests.harness.amqp import wire
 
 POISON = b"poison"
 _TICK = 0.1  # Seconds between two batches of a producer.
 _BODY = bytes(100)
+# The methods that a worker sends for a delivery.
+_ANSWERS = {"ack": [("basic.ack", {})],
+            "ack all": [("basic.ack", {"multiple": True})],
+            "ack twice": [("basic.ack", {})] * 2,
+            "requeue": [("basic.reject", {"requeue": True})],
+            "reject": [("basic.reject", {"requeue": False})],
+            "nothing": []}
+
+
+def named(name):
+    """Returns the settings of a Client with this connection name."""
+    return {"properties": {"connection_name": wire.Value("S", name)}}
+
+
+def dead_letters_to(queue):
+    return {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue}
+
+
+def always(answer):
+    return lambda frame: answer
+
+
+def one_in(number, answer, otherwise="ack"):
+    """Returns a worker's `answer` that gives this answer to one of so many deliveries."""
+    deliveries = itertools.count(1)
+    return lambda frame: otherwise if next(deliveries) % number else answer
+
+
+def for_poison(answer):
+    return lambda frame: answer if frame.body == POISON else "ack"
 
 
 class Producer(Walker):
@@ -16,7 +48,7 @@ class Producer(Walker):
 
     def __init__(self, nodes, key, rate, exchange=""):
         super().__init__(nodes)
-        self.rate = rate
+        self.rate, self.body, self.properties = rate, _BODY, {"delivery-mode": 2}
         self._exchange, self._key = exchange, key
 
     def work(self, client):
@@ -26,7 +58,7 @@ class Producer(Walker):
             now = time.monotonic()
             due, before = due + (now - before) * self.rate, now
             while due >= 1:
-                client.publish(self._exchange, self._key, _BODY, **{"delivery-mode": 2})
+                client.publish(self._exchange, self._key, self.body, **self.properties)
                 due -= 1
             while frame := client.next(0.001):
                 if frame.name not in ("basic.ack", "basic.nack"):
@@ -34,11 +66,11 @@ class Producer(Walker):
 
 
 class Worker(Walker):
-    """Consumes a queue, and needs `pause` seconds for each message. `answer(frame)` returns "ack", "requeue" or
-    "reject". While `hangs` is set, it keeps its connection and answers nothing."""
+    """Consumes a queue, and needs `pause` seconds for each message. `answer(frame)` returns a key of _ANSWERS.
+    While `hangs` is set, it keeps its connection and answers nothing."""
 
-    def __init__(self, nodes, queue, pause=0, answer=lambda frame: "ack", prefetch=10):
-        super().__init__(nodes)
+    def __init__(self, nodes, queue, pause=0, answer=always("ack"), prefetch=10, **settings):
+        super().__init__(nodes, **settings)
         self.pause, self.answer, self.hangs = pause, answer, False
         self._queue, self._prefetch = queue, prefetch
 
@@ -48,15 +80,16 @@ class Worker(Walker):
         while not self._stops.is_set():
             if self.hangs:
                 self._stops.wait(_TICK)
-            elif frame := client.next(0.5):
-                if frame.name != "basic.deliver":
-                    raise EOFError(str(frame))
-                self._stops.wait(self.pause)
-                tag, answer = {"delivery-tag": frame.fields["delivery-tag"]}, self.answer(frame)
-                if answer == "ack":
-                    client.say("basic.ack", tag)
-                else:
-                    client.say("basic.reject", {**tag, "requeue": answer == "requeue"})
+                continue
+            frame = client.next(0.5)
+            self.keep_alive(client, frame)
+            if frame is None:
+                continue
+            if frame.name != "basic.deliver":
+                raise EOFError(str(frame))
+            self._stops.wait(self.pause)
+            for method, fields in _ANSWERS[self.answer(frame)]:
+                client.say(method, {"delivery-tag": frame.fields["delivery-tag"], **fields})
 
 
 class Repeater(threading.Thread):

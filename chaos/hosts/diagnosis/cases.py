@@ -3,7 +3,7 @@
 import functools
 
 from chaos.hosts import cgroups
-from chaos.hosts.diagnosis import examination, healthy, incidents
+from chaos.hosts.diagnosis import examination, healthy, incidents, outcomes
 from chaos.hosts.diagnosis.scene import Scene
 from chaos.hosts.nodes import Machine
 from chaos.hosts.stage import case
@@ -52,6 +52,13 @@ def faults_of_applications_are_diagnosed(scene):
              incidents.a_shovel_is_too_slow, incidents.an_upstream_refuses_the_password,
              incidents.backups_have_stopped, incidents.guest_can_log_in_from_anywhere,
              incidents.a_policy_names_an_unknown_node, incidents.a_vhost_nears_its_quota)
+
+
+@_case()
+def bad_outcomes_are_diagnosed(scene):
+    """Messages are discarded, work does not finish, and clients fail or leak, beside healthy but unusual applications."""
+    healthy.start_unusual_applications(scene)
+    _examine(scene, *outcomes.INCIDENTS)
 
 
 @_case(disk="2g", faulty_disk=True)

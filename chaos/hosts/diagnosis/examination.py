@@ -8,9 +8,8 @@ from chaos.hosts.diagnosis import findings
 from chaos.hosts.diagnosis.incidents import Expected, Leftover
 from chaos.hosts.trial import Verdict
 
-LIMIT = 60  # Seconds within which a finding must appear, and disappear.
 EVERY = 2  # Seconds between two looks.
-_PATIENCE = 90  # Seconds after which a phase ends anyway. The report then shows how late a finding was.
+_PATIENCE = 30  # Seconds after its limits at which a phase ends anyway. The report then shows how late a finding was.
 _HEALTHY = 45  # Seconds before the faults. The rules need the samples of 40 s.
 
 
@@ -49,8 +48,9 @@ class Course:
     def verdict(self):
         times = (self.appeared, self.disappeared)
         appeared, disappeared = ("never" if each is None else f"after {each:.0f} s" for each in times)
-        passed = not self.mistakes and all(each is not None and each <= LIMIT for each in times)
-        return Verdict(f"{self.expected.kind} ({self.incident})", f"each within {LIMIT} s",
+        limits = (self.expected.appears_within, self.expected.disappears_within)
+        passed = not self.mistakes and all(each is not None and each <= limit for each, limit in zip(times, limits))
+        return Verdict(f"{self.expected.kind} ({self.incident})", f"within {limits[0]} s and {limits[1]} s",
                        f"appeared {appeared}, disappeared {disappeared}", passed,
                        [*self.mistakes, *filter(None, [self.text])], "")
 
@@ -109,10 +109,12 @@ def examine(scene, incidents, known):
 
     watch(_HEALTHY, known, lambda *_: None, lambda: False)
     advance(plays)
-    watch(_PATIENCE, [each for each in explained if not isinstance(each, Leftover)], Course.see_fault,
+    watch(max(course.expected.appears_within for course in courses) + _PATIENCE,
+          [each for each in explained if not isinstance(each, Leftover)], Course.see_fault,
           lambda: all(course.shown == findings.INTERFACES for course in courses))
     for course in courses:
         course.end_fault()
     advance(reversed(plays))
-    watch(_PATIENCE, explained, Course.see_cure, lambda: all(course.disappeared is not None for course in courses))
+    watch(max(course.expected.disappears_within for course in courses) + _PATIENCE, explained, Course.see_cure,
+          lambda: all(course.disappeared is not None for course in courses))
     return [course.verdict() for course in courses], surprises

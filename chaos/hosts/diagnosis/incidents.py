@@ -6,7 +6,7 @@ import dataclasses
 import itertools
 import time
 
-from chaos.hosts.diagnosis.applications import POISON
+from chaos.hosts.diagnosis.applications import POISON, always, for_poison
 from chaos.hosts.witness import ask
 from tests.harness import certificates
 
@@ -23,6 +23,8 @@ class Expected:
     name: str
     says: str = ""
     asked: int = 0
+    appears_within: int = 60  # Seconds after the fault.
+    disappears_within: int = 60  # Seconds after the cure.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,14 +51,11 @@ def a_consumer_hangs(scene):
 
 
 def a_message_is_requeued_for_ever(scene):
-    def requeue_poison(frame):
-        return "requeue" if frame.body == POISON else "ack"
-
-    _, worker = scene.flow("payments", 10, kind="classic", pause=0.03, answer=requeue_poison)
+    _, worker = scene.flow("payments", 10, kind="classic", pause=0.03, answer=for_poison("requeue"))
     yield Expected("requeue_loop", "payments"),
-    _publish(scene, "payments", POISON)
+    scene.publish("payments", POISON)
     yield
-    worker.answer = lambda frame: "ack"
+    worker.answer = always("ack")
 
 
 def publishers_get_faster(scene):
@@ -116,7 +115,7 @@ def a_binding_is_deleted(scene):
 def clients_connect_for_each_message(scene):
     scene.flow("visits", 0)
     yield Expected("connection_churn", "warren@n0"),
-    clients = [scene.repeat(lambda: _publish(scene, "visits", b"visit"), every=0.2) for _ in range(5)]
+    clients = [scene.repeat(lambda: scene.publish("visits", b"visit"), every=0.2) for _ in range(5)]
     yield
     for client in clients:
         client.stop()
@@ -134,11 +133,6 @@ def a_client_declares_a_queue_for_each_request(scene):
     requests = scene.repeat(request, every=0.05)
     yield
     requests.stop()
-
-
-def _publish(scene, queue, body):
-    with contextlib.closing(scene.cluster[0].client()) as client:
-        client.publish_confirmed(queue, [body])
 
 
 # ---- Links
@@ -185,7 +179,7 @@ def an_upstream_refuses_the_password(scene):
     log_in_with(server.password)
     scene.api("PUT", "/policies/%2F/news",
               {"pattern": "^news$", "apply-to": "exchanges", "definition": {"federation-upstream": "east"}})
-    yield Expected("dead_link", "news from east", says="ACCESS_REFUSED"),
+    yield Expected("dead_link", "news from east", says="ACCESS_REFUSED"), Possible("failing_client", "Federation link .*")
     log_in_with("outdated")
     yield
     log_in_with(server.password)
@@ -236,7 +230,7 @@ def a_replica_cannot_store_a_message(scene):
     scene.restart(2, SMALL_SEGMENTS)
     scene.flow("scans", 5)
     yield Expected("lagging_replica", "scans", says="warren@n2"), Possible("lost_redundancy", "scans")
-    _publish(scene, "scans", bytes(3 << 20))
+    scene.publish("scans", bytes(3 << 20))
     yield
     scene.restart(2, LARGE_SEGMENTS)
 

@@ -6,6 +6,7 @@ import tempfile
 
 from chaos.hosts.diagnosis.applications import Producer, Repeater, Worker
 from chaos.hosts.stage import Failed
+from tests.harness.amqp.client import Client
 
 
 class Scene(contextlib.ExitStack):
@@ -32,6 +33,18 @@ class Scene(contextlib.ExitStack):
     def shovel(self, name, source, destination, more=None):
         self.api("PUT", f"/parameters/shovel/%2F/{name}", {"value": {
             "src-uri": "amqp://", "src-queue": source, "dest-uri": "amqp://", "dest-queue": destination, **(more or {})}})
+
+    def policy(self, name, pattern, definition, priority=0):
+        self.api("PUT", f"/policies/%2F/{name}",
+                 {"pattern": pattern, "apply-to": "queues", "definition": definition, "priority": priority})
+
+    def connect(self, **settings):
+        """Returns a context with a Client of n0."""
+        return contextlib.closing(Client(self.cluster[0].server, **settings))
+
+    def publish(self, queue, body):
+        with self.connect() as client:
+            client.publish_confirmed(queue, [body])
 
     def producer(self, key, rate, nodes=None, **choices):
         return self._start(Producer(nodes or self.cluster.nodes[:2], key, rate, **choices))

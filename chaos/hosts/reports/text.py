@@ -40,7 +40,7 @@ def verdicts(report):
     for each in report["verdicts"]:
         if not each["passed"]:
             say("\n    ".join([f"  {each['check']}: {each['measured']}, expected {each['wanted']}", *each["examples"]]))
-        elif "totals" in report:  # A case has no figures that would show its results.
+        elif "totals" in report or each["measured"].startswith("skipped"):  # No figure shows these results.
             say(f"  {each['check']}: {each['measured']}")
 
 
