@@ -47,6 +47,7 @@ const PAGES = [
     },
   ],
   ["queue-forms", `${INVOICES}?open=Publish+a+message&open=Get+messages&open=Move+messages`],
+  ["flow", "#/queues/shop/payments?open=Latest+losses"],
   ["stuck-queue", "#/queues/shop/refunds"],
   [
     "dead-letters",

@@ -4,11 +4,12 @@ import { count, milliseconds, percent } from "../base/format";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { to } from "../base/route";
-import { mayMonitor } from "../base/session";
+import { mayMakePolicies, mayMonitor } from "../base/session";
 import { Loading, Panel, Problem } from "../parts/bits";
 import { Script } from "../parts/script";
 import { LocalTable, type Column } from "../parts/table";
 import { AllClear, Findings, isProblem, useDiagnosis } from "./findings";
+import { Marks } from "./intended";
 import { CPU_COLUMN, NODE_NAME_COLUMN } from "./nodes";
 
 const measure = (label: string, field: string, format: Column["format"], title: string): Column => ({
@@ -66,6 +67,7 @@ export function Diagnosis() {
       {data && !error && !data.findings.some(isProblem) && <AllClear of={data} />}
       {data && <Findings of={data.findings} />}
       <Script call={{ method: "GET", path: "/api/findings", command: command("warrenctl", "doctor") }} />
+      {mayMakePolicies.value && <Marks />}
       {mayMonitor.value && <Speed />}
     </>
   );

@@ -7,6 +7,7 @@ import { format } from "../base/route";
 import { Badge, Panel, QueueLink } from "../parts/bits";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
+import { Balance, Losses } from "./balance";
 import { firstVhost, useVhosts, VhostChoice } from "./queues";
 
 const NAMED_MAX = 10;
@@ -55,6 +56,18 @@ function Matches({ vhost, answer }: { vhost: string; answer: Row }) {
   );
 }
 
+function MatchingLosses({ vhost, answer }: { vhost: string; answer: Row }) {
+  if (answer.losses.length === 0 && !answer.are_losses_a_sample) return null;
+  return (
+    <Panel title="Matches among the latest losses">
+      <Losses name="matching losses" vhost={vhost} of={answer.losses} />
+      {answer.are_losses_a_sample && (
+        <p class="lacking">Only a sample of the losses is known by name, so there may be other matches.</p>
+      )}
+    </Panel>
+  );
+}
+
 export function FindMessage() {
   const vhosts = useVhosts();
   const form = useForm({ vhost: "", by: "id", header: "", value: "" });
@@ -80,7 +93,8 @@ export function FindMessage() {
     <>
       <h1>Find a message</h1>
       <p class="lead">
-        Searches the queues of a virtual host that you may read. No message is delivered or changed.
+        Searches the queues of a virtual host that you may read, and for an id also the latest losses. No
+        message is delivered or changed.
       </p>
       <Panel>
         <Action<Row> button="Find message" call={call} then={(answer) => setResult({ vhost: host, answer })}>
@@ -99,6 +113,8 @@ export function FindMessage() {
         </Action>
       </Panel>
       {result && <Matches {...result} />}
+      {result && <MatchingLosses {...result} />}
+      {vhosts.includes(host) && <Balance key={host} vhost={host} />}
     </>
   );
 }

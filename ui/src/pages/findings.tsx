@@ -4,8 +4,9 @@ import { count, plural } from "../base/format";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { list, to } from "../base/route";
-import { mayMonitor } from "../base/session";
+import { mayMakePolicies, mayMonitor } from "../base/session";
 import { Badge, Loading, Problem, State, type Tone } from "../parts/bits";
+import { Intention } from "./intended";
 
 export interface Diagnosis {
   findings: Row[]; // Worst first.
@@ -31,13 +32,13 @@ export const findingOf = (diagnosis: Diagnosis | undefined, queue: Row): Row | u
 // Returns the finding that says that the rules lack data. Then the absence of other findings proves nothing.
 const blindSpotOf = (diagnosis: Diagnosis) => diagnosis.findings.find(({ kind }) => kind === "missing_data");
 
-// Says "healthy" only if the diagnosis has covered the queue. Otherwise shows the queue's state.
+// Says "no finding" only if the diagnosis has covered the queue. Otherwise shows the queue's state.
 export function Health({ queue, diagnosis }: { queue: Row; diagnosis: Diagnosis | undefined }) {
   const finding = findingOf(diagnosis, queue);
   if (finding) return <Badge tone={toneOf(finding)}>{kindText(finding)}</Badge>;
   if (queue.state !== "running") return <State of={queue.state} />;
   const isCovered = diagnosis && !diagnosis.queues_omitted && !blindSpotOf(diagnosis);
-  return isCovered ? <Badge tone="good">healthy</Badge> : <Badge>running</Badge>;
+  return isCovered ? <Badge>no finding</Badge> : <Badge>running</Badge>;
 }
 
 // Returns the page of an object of a finding; undefined: there is none, or the user may not see it.
@@ -46,6 +47,8 @@ function pageOf(type: string, { vhost, name }: Row, shovels: Row[] = []): string
   if (type === "exchange") return to("exchanges", vhost, name || "amq.default");
   if (type === "quota") return to("limits");
   if (type === "vhost") return list("queues", { vhost: vhost || name });
+  if (type === "client") return list("connections", { vhost });
+  if (type === "policy") return mayMakePolicies.value ? list("policies", { vhost }) : undefined;
   if (!mayMonitor.value) return undefined;
   const isShovel = shovels.some((each) => each.name === name && (each.vhost ?? "") === vhost);
   if (type === "link") return list(isShovel ? "shovels" : "federation", { vhost });
@@ -75,10 +78,7 @@ export const Findings = ({ of, hasObjects = true }: { of: Row[]; hasObjects?: bo
   of.length === 0 ? null : (
     <ol class="findings" aria-label="Findings">
       {of.map((finding) => (
-        <li
-          key={`${finding.kind} ${finding.severity} ${finding.vhost} ${finding.name}`}
-          class={toneOf(finding)}
-        >
+        <li key={`${finding.kind} ${finding.severity} ${finding.summary}`} class={toneOf(finding)}>
           <Badge tone={toneOf(finding)}>{finding.severity}</Badge>
           <div>
             <p class="summary">
@@ -97,6 +97,7 @@ export const Findings = ({ of, hasObjects = true }: { of: Row[]; hasObjects?: bo
                 .split("`")
                 .map((part: string, i: number) => (i % 2 ? <code>{part}</code> : part))}
             </p>
+            {mayMakePolicies.value && <Intention finding={finding} />}
           </div>
         </li>
       ))}
@@ -108,7 +109,11 @@ export function AllClear({ of, children }: { of: Diagnosis; children?: Component
   const blindSpot = blindSpotOf(of);
   return (
     <p class={blindSpot ? "all-clear so-far" : "all-clear"}>
-      <b>No problems found{blindSpot && " so far"}.</b> {blindSpot && `${blindSpot.summary}.`} {children}
+      <b>
+        {of.findings.length > 0 ? "No warning" : "No finding"}
+        {blindSpot && " so far"}.
+      </b>{" "}
+      {blindSpot && `${blindSpot.summary}.`} {children}
     </p>
   );
 }

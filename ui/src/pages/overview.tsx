@@ -18,8 +18,16 @@ const TRAFFIC: [field: string, label: string, color: string][] = [
   ["redeliver", "redelivered", "--line-4"],
 ];
 
-export const trafficLines = (row: unknown, ranges = OBJECT_RANGES, lacksNode = false): Line[] =>
-  TRAFFIC.map(([name, label, color]) => ({
+// Only the overview has this counter, and only for users who may monitor.
+const ALL_TRAFFIC: typeof TRAFFIC = [...TRAFFIC, ["discard", "discarded", "--text"]];
+
+export const trafficLines = (
+  row: unknown,
+  ranges = OBJECT_RANGES,
+  lacksNode = false,
+  kinds = TRAFFIC,
+): Line[] =>
+  kinds.map(([name, label, color]) => ({
     label,
     color,
     ...ratesOf(row, `message_stats.${name}`, ranges, lacksNode),
@@ -43,6 +51,13 @@ function Totals({ of }: { of: Row }) {
   const { queue_totals: lengths = {}, object_totals: objects = {}, message_stats: stats = {} } = of;
   const lacks = lacksOf(of);
   const queuesBy = (sort: string) => format(["queues"], { sort, desc: 1 });
+  const discarded = {
+    label: "discarded",
+    value: rate(stats.discard_details?.rate),
+    href: to("find-message"),
+    title: "Messages that were unroutable, or that died and reached no dead-letter queue",
+    lacks: lacks.nodes,
+  };
   return (
     <Figures
       of={[
@@ -62,6 +77,7 @@ function Totals({ of }: { of: Row }) {
         },
         { label: "published", value: rate(stats.publish_details?.rate), lacks: lacks.nodes },
         { label: "delivered", value: rate(stats.deliver_get_details?.rate), lacks: lacks.nodes },
+        ...(mayMonitor.value ? [discarded] : []),
         {
           label: "confirm latency",
           value: milliseconds(
@@ -164,7 +180,7 @@ function Details({ of }: { of: Row }) {
             title="Messages per second"
             note={lacks.nodes}
             ranges={RANGES}
-            lines={trafficLines(of, RANGES, Boolean(lacks.nodes))}
+            lines={trafficLines(of, RANGES, Boolean(lacks.nodes), mayMonitor.value ? ALL_TRAFFIC : TRAFFIC)}
             format={short}
           />
         </Panel>

@@ -10,6 +10,7 @@ import { Chart } from "../parts/chart";
 import { ask } from "../parts/dialog";
 import { Figures } from "../parts/figures";
 import { LocalTable } from "../parts/table";
+import { Balance } from "./balance";
 import { Bindings } from "./bindings";
 import { Browse } from "./browse";
 import { CANCEL_COLUMN, CHANNEL_COLUMN, CONSUMER_COLUMNS } from "./consumers";
@@ -201,6 +202,23 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
   const path = api("queues", vhost, name);
   const { data: queue, error } = useLive<Row>(`${path}?${samplesOf(OBJECT_RANGES)}`);
   const diagnosis = useDiagnosis({ vhost, queue: name });
+  const findings = <Findings of={diagnosis.data?.findings ?? []} hasObjects={false} />;
+  if (!queue && error?.status === 404) {
+    // Findings and losses outlast their queue.
+    return (
+      <>
+        <NotLoaded name={name} error={error} />
+        {findings}
+        <p>
+          If the queue was deleted with messages, see the{" "}
+          <a class="help" href={list("find-message", { vhost, open: "Latest losses" })}>
+            latest losses
+          </a>
+          .
+        </p>
+      </>
+    );
+  }
   if (!queue) return <NotLoaded name={name} error={error} />;
   const isStream = queue.type === "stream";
   return (
@@ -214,7 +232,7 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
         <Danger queue={queue} />
       </header>
       <Problem error={error ?? diagnosis.error} />
-      <Findings of={diagnosis.data?.findings ?? []} hasObjects={false} />
+      {findings}
       {!isStream && <Totals queue={queue} />}
       <div class="columns">
         <Panel>
@@ -233,6 +251,7 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
           />
         </Panel>
       </div>
+      <Balance vhost={vhost} queue={name} />
       <Consumers queue={queue} />
       {isStream && <StreamClients queue={queue} />}
       {!isStream && <DeadLetters vhost={vhost} queue={name} />}

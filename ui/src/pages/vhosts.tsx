@@ -7,6 +7,7 @@ import { Badge, Facts, Fold, NotLoaded, Panel, Problem } from "../parts/bits";
 import { ask } from "../parts/dialog";
 import { Action, Check, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
+import { Balance } from "./balance";
 import { Quotas, SetLimit } from "./limits";
 import { Permissions } from "./users";
 
@@ -170,6 +171,7 @@ export function Vhost({ name }: { name: string }) {
           ]}
         />
       </Panel>
+      <Balance vhost={name} />
       <Quotas vhost={name} />
       <Permissions vhost={name} />
       <Fold title="Limits">

@@ -20,7 +20,7 @@ function Tile({ label, value, title, href, lacks }: Figure) {
   );
 }
 
-// Requires eight figures, which fill rows of eight and of four.
+// Requires eight or nine figures, which fill one row, or rows of four or three.
 export const Figures = ({ of }: { of: Figure[] }) => (
   <div class="figures">
     {of.map((figure) => (

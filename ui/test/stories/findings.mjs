@@ -48,7 +48,7 @@ story("a stuck consumer is reported, explained and cancelled", async ({ page, op
 story("the overview leads with the worst findings of the server", async ({ page, open }) => {
   await open("#/queues?filter=%5E(invoices%7Corders)%24&regex=1");
   await row(page, "invoices").getByText("no consumer").waitFor(RULES);
-  await row(page, "orders").getByText("healthy").waitFor();
+  await row(page, "orders").getByText("no finding").waitFor();
   const answer = page.waitForResponse((response) => response.url().endsWith("/api/findings"));
   await open("#/");
   const [worst] = (await (await answer).json()).findings;

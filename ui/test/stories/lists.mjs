@@ -45,8 +45,8 @@ story("the tiles fill their rows at any width", async ({ page, open }) => {
   for (const [width, rows] of [
     [1360, 1],
     [1200, 1],
-    [1000, 2],
-    [390, 2],
+    [1000, 3],
+    [390, 3],
   ]) {
     await page.setViewportSize({ width, height: 850 });
     const tiles = await page
