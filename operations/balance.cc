@@ -134,7 +134,7 @@ bool MergeLosses(const Report& report, MayShowLoss may_show,
 uint64_t CountUnconsumed(const std::vector<broker::QueueRow>& queues) {
   uint64_t sum = 0;
   for (const broker::QueueRow& row : queues) {
-    if (row.stream) sum += row.stream->first.value() + row.stream->lost;
+    if (row.stream) sum += row.stream->next.value();  // It does not count its duplicates.
     if (!row.balance) continue;
     const auto& out = row.balance->out;
     sum += out.Sum() - out[queue::Departure::kAcknowledged] -
@@ -143,11 +143,12 @@ uint64_t CountUnconsumed(const std::vector<broker::QueueRow>& queues) {
   return sum;
 }
 
-// Returns whether nodes that are no longer asked may have had losses.
+// Returns whether former nodes or another site may have had losses.
 bool HasFormerNodes(const Context& context) {
   bool has_any = false;
   context.LookAtState([&has_any](const cluster::State& state) {
-    has_any = !state.former_members().empty() || state.site()->taken_epoch != 0;
+    has_any = !state.former_members().empty() || state.site()->role != cluster::SiteRole::kAlone ||
+              state.site()->epoch != 0;
   });
   return has_any;
 }

@@ -184,8 +184,13 @@ void Subscription::KeepOnly(size_t bytes_max) {
       const std::string& vhost = owner_.caller_.queue()->vhost;
       if (!wanted_ || room <= sizeof(StreamChunk) || turns.MustWait(vhost)) break;
       turns.Count(vhost, std::max<uint64_t>(held.chunk.header.entries, held.chunk.header.records));
-      if (auto part = PartOf(held.chunk, *wanted_, room))
-        kept.push_back({*std::move(part), held.read_from});
+      std::optional<StreamChunk> part = PartOf(held.chunk, *wanted_, room);
+      if (!part) break;
+      if (kept.empty()) {  // The listener has had the messages before the part.
+        if (next_read_->filter_values.empty()) CountMissed(unread_, held.chunk.header.first_offset);
+        unread_ = part->header.first_offset;
+      }
+      kept.push_back({*std::move(part), held.read_from});
       break;
     }
     room -= held.Cost();

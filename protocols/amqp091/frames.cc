@@ -7,6 +7,7 @@
 #include "amqp/frame.h"
 #include "protocols/amqp091/channel.h"
 #include "protocols/amqp091/connection.h"
+#include "protocols/refused_messages.h"
 
 namespace warren::broker::amqp091 {
 namespace {
@@ -143,7 +144,12 @@ void Connection::OnMethodFrame(const amqp::FrameView& frame) {
 
 bool Connection::OnChannelFrame(const amqp::FrameView& frame, std::string_view whole,
                                 const base::Bytes& chunk) {
-  if (state_ > State::kOpen) return true;
+  if (state_ > State::kOpen) {
+    if (frame.type == FrameType::kMethod &&
+        amqp::PeekMethodId(frame.payload) == amqp::BasicPublish::kId)
+      RecordRefused(*this, 1, "its connection was closing");
+    return true;
+  }
   if (state_ != State::kOpen) {
     // CVE-2016-4432 (Qpid): no method is executed before the login.
     Fail(amqp::Refuse(ReplyCode::kChannelError, "frame on a channel before connection.open"));
@@ -213,6 +219,7 @@ void Connection::OnChannelMethod(const amqp::FrameView& frame, Channel* channel)
   if (channel != nullptr && channel->IsClosing()) {
     // All other frames are ignored. Both sides may have closed the channel at the same time.
     const amqp::MethodId id = amqp::PeekMethodId(frame.payload);
+    if (id == amqp::BasicPublish::kId) RecordRefused(*this, 1, "its channel was closing");
     if (id != amqp::ChannelClose::kId && id != amqp::ChannelCloseOk::kId) return;
   }
   const std::optional<amqp::Method> method = Decode(frame);

@@ -3,6 +3,7 @@
 
 #include "broker/ports/link_extensions.h"
 #include "protocols/amqp091/channel.h"
+#include "protocols/refused_messages.h"
 
 namespace warren::broker::amqp091 {
 namespace {
@@ -16,14 +17,20 @@ constexpr size_t kUncountedHeaderBytesMax = 4096;
 }  // namespace
 
 void Channel::Handle(const amqp::BasicPublish& method) {
-  if (method.immediate) return Refuse(ReplyCode::kNotImplemented, "immediate=true");
+  if (method.immediate) {
+    RecordRefused(connection_, 1, "immediate=true is not implemented");
+    return Refuse(ReplyCode::kNotImplemented, "immediate=true");
+  }
   content_.Begin(method);
 }
 
 void Channel::OnHeader(std::string_view payload) {
   connection_.NotePublisher();
   ContentAssembler::Result result = content_.TakeHeader(payload, publisher().limits());
-  if (result.error) return Fail(*std::move(result.error));
+  if (result.error) {
+    RecordRefused(connection_, 1, result.error->text);
+    return Fail(*std::move(result.error));
+  }
   if (result.whole) return PublishContent();
   if (payload.size() <= kUncountedHeaderBytesMax) return;
   connection_.platform().unfinished->Grow(&unfinished_, payload.size(), connection_, this);
@@ -32,12 +39,16 @@ void Channel::OnHeader(std::string_view payload) {
 void Channel::OnBody(std::string_view payload, const base::Bytes& chunk) {
   connection_.NotePublisher();
   ContentAssembler::Result result = content_.TakeBody(payload, chunk);
-  if (result.error) return Fail(*std::move(result.error));
+  if (result.error) {
+    RecordRefused(connection_, 1, result.error->text);
+    return Fail(*std::move(result.error));
+  }
   if (result.whole) return PublishContent();
   connection_.platform().unfinished->Grow(&unfinished_, payload.size(), connection_, this);
 }
 
 void Channel::RefuseUnfinished(const amqp::ReplyError& error) {
+  RecordRefused(connection_, 1, error.text);
   connection_.platform().unfinished->End(&unfinished_);
   content_ = ContentAssembler();
   method_ = amqp::BasicPublish::kId;

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+
+#include "protocols/refused_messages.h"
 
 namespace warren::broker::stomp {
 
@@ -108,6 +111,7 @@ void Session::Flush() {
 void Session::Send() {
   constexpr size_t kDeclaredMax = 1024;
   Transaction* transaction = nullptr;
+  absl::Cleanup count_as_refused = [this] { RecordRefused(connection_, 1, "invalid SEND frame"); };
   std::optional<Address> target = ReadDestination("destination");
   if (!target || !ReadTransaction(&transaction)) return;
   if (target->kind == Address::Kind::kTemporary)
@@ -118,9 +122,13 @@ void Session::Send() {
   properties_ = *std::move(properties);
   const bool is_declared = target_.kind != Address::Kind::kQueue ||
                            (declared_.contains(target_.key) && declarer().HasQueue(target_.key));
-  if (is_declared) return PrepareReplies();
+  if (is_declared) {
+    std::move(count_as_refused).Cancel();
+    return PrepareReplies();
+  }
   absl::StatusOr<QueueDeclaration> queue = QueueFor(target_, frame_);
   if (!queue.ok()) return Reject("Invalid header", std::string(queue.status().message()));
+  std::move(count_as_refused).Cancel();
   declarer().DeclareQueue(*std::move(queue), Then<QueueDeclared>([this](const QueueDeclared&) {
     if (declared_.size() >= kDeclaredMax) declared_.clear();
     declared_.insert(target_.key);

@@ -5,11 +5,17 @@
 #include <utility>
 
 #include "broker/clients/room_for_lists.h"
+#include "protocols/refused_messages.h"
 #include "protocols/stream/session.h"
 #include "protocols/stream/user_id_check.h"
 
 namespace warren::broker::stream_protocol {
 namespace {
+
+void RecordErrors(const ClientContext& client, uint64_t entries, Code code) {
+  RecordRefused(client, entries,
+                "stream protocol, error code " + std::to_string(static_cast<int>(code)));
+}
 
 constexpr uint64_t kPublisherBytes = 512;  // Here, and for its name in a stream.
 
@@ -26,6 +32,7 @@ class Publishers::Publisher final : public QueuePublisher {
   uint64_t unconfirmed() const { return published - confirmed - errored; }
   void Record(const Run& run) {
     (run.code == Code::kOk ? confirmed : errored) += run.count;
+    if (run.code != Code::kOk) RecordErrors(owner_.connection_, run.count, run.code);
     outcomes.push_back(run);
     owner_.OnOutcomes(run.count);
   }
@@ -161,6 +168,7 @@ Execution Publishers::RefuseAll(const Frame& frame, Code code) {
     refused.push_back({.first = entry.id, .count = 1, .code = code});
   });
   if (!is_valid) return Execution::kMalformed;
+  RecordErrors(connection_, refused.size(), code);
   Report(static_cast<PublisherId>(frame.fields.front()), refused);
   connection_.Dirty();
   return Execution::kDone;

@@ -161,6 +161,14 @@ class OneNodeTest(BalanceCase):
         self.node.restart()
         self.assertEqual([each["messages"] for each in self.await_lost(self.node, "temporary")], ["unknown"])
 
+    def test_messages_that_follow_an_error_are_refused(self):
+        client = declare(self.node, "q", {})
+        for exchange in ("missing", "", ""):
+            client.publish(exchange, "q", b"")
+        self.await_totals(self.node, refused=3)
+        self.node.client().publish("", "q", bytes(17 << 20))
+        self.await_totals(self.node, refused=4)
+
     def test_a_reply_without_a_requester_is_unroutable(self):
         publish(self.node, "amq.rabbitmq.reply-to.gone", 1)
         self.await_totals(self.node, unroutable=1)
@@ -256,7 +264,8 @@ class OlderProceduresTest(BalanceCase):
         saved = sites.east.node.folder / "saved"
         await_that(lambda: sites.east.node.attempt("standby", "rejoin", saved).returncode == 0, "the site rejoins")
         sites.await_copy()
-        self.assertEqual(len(self.await_totals(sites.east.node, maxlen=3)["lost"]), 1)
+        self.assertEqual(len(self.await_lost(sites.east.node, "failover")), 1)
+        self.assertEqual(sites.east.node.api("GET", "/balance/%2F")[1]["totals"]["queue_deleted"], 0)
 
     def test_a_switchover_loses_nothing(self):
         sites = self.enterContext(Sites(management=True))
