@@ -301,6 +301,16 @@ class MessagesTest(MessageCase):
         self.assertIn("not searched completely: private",
                       self.nodes["b"].attempt("find_message", "-p", self.vhost, "--id", "x").stderr)
 
+    def test_the_balance_counts_and_a_finding_can_be_marked(self):
+        self.declare("counted")
+        self.client().publish_confirmed("counted", _numbers(0, 3))
+        self.assertRegex(self.ctl("balance", "counted"), r"Present +3\n")
+        self.ctl("balance", "missing", code=65)
+        self.ctl("mark_intended", "no_consumer", "counted", "it is read at night")
+        self.assertEqual([row["name"] for row in self.rows("list_parameters")], ["no_consumer counted"])
+        self.ctl("unmark_intended", "no_consumer", "counted")
+        self.assertEqual(self.rows("list_parameters"), [])
+
     # Consumers
 
     def consume(self, client, tag, count):
