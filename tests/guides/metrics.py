@@ -51,7 +51,7 @@ def _create_one_of_each(node):
     client.ask("basic.qos", {"prefetch-count": 1})
     client.ask("basic.consume", {"queue": "stream"})
     node.client().publish_confirmed("stream", [b"a message"])
-    client.ask("queue.declare", {"queue": "drops", "durable": True, "arguments": {"x-max-length": wire.Value("l", 0)}})
+    node.client().ask("queue.declare", {"queue": "drops", "durable": True, "arguments": {"x-max-length": wire.Value("l", 0)}})
     node.client().publish_confirmed("drops", [b"a message"])
     node.ctl("set_parameter", "shovel", "dynamic", json.dumps(
         {"src-uri": "amqp://", "src-queue": "source", "dest-uri": "amqp://", "dest-queue": "target"}))
