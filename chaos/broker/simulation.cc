@@ -27,17 +27,16 @@ uint64_t CountMerged(const World& world) {
 
 // Waits until the queues count their messages.
 bool AwaitBalances(World& world) {
-  return world.Await("TheProtocolIsRaised", [&world] {
-    return std::ranges::all_of(world.nodes(), [&world](const auto& node) {
-      bool is_raised = world.CatalogOf(*node).settings().protocol >= replication::kProtocolBalances;
-      for (ShardNo shard = 0; shard < node->shards(); ++shard) {
-        node->shard(shard).ForEachGroup([&is_raised](const replication::Group& group) {
-          is_raised = is_raised && group.protocol() >= replication::kProtocolBalances;
-        });
-      }
-      return is_raised;
-    });
-  });
+  const auto has_raised = [&world](const auto& node) {
+    bool is_raised = world.CatalogOf(*node).settings().protocol >= replication::kProtocolBalances;
+    const auto check = [&is_raised](const replication::Group& group) {
+      is_raised = is_raised && group.protocol() >= replication::kProtocolBalances;
+    };
+    for (ShardNo shard = 0; shard < node->shards(); ++shard) node->shard(shard).ForEachGroup(check);
+    return is_raised;
+  };
+  return world.Await("TheProtocolIsRaised",
+                     [&] { return std::ranges::all_of(world.nodes(), has_raised); });
 }
 
 }  // namespace
