@@ -64,6 +64,7 @@ Node::Node(NodeId id, const Ground& ground)
       ear_(id, timeline_,
            [this](std::string_view event) {
              const bool is_disk = (event == "log.failed" && (disk_->is_off() || disk_fails_)) ||
+                                  (event == "partition.definitions_damaged" && disk_->is_off()) ||
                                   (event == "catalog.outdated" && HasDiskHungRecently());
              return is_disk || (damaged_ && IsAboutDamage(event)) || owner_->Explains(*this, event);
            }),
