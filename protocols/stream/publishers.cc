@@ -32,7 +32,6 @@ class Publishers::Publisher final : public QueuePublisher {
   uint64_t unconfirmed() const { return published - confirmed - errored; }
   void Record(const Run& run) {
     (run.code == Code::kOk ? confirmed : errored) += run.count;
-    if (run.code != Code::kOk) RecordErrors(owner_.connection_, run.count, run.code);
     outcomes.push_back(run);
     owner_.OnOutcomes(run.count);
   }
@@ -43,6 +42,9 @@ class Publishers::Publisher final : public QueuePublisher {
     if (kind != replication::PublishOutcome::Kind::kConfirmed) {
       code = reason == queue::Refusal::kRemoved ? Code::kStreamDoesNotExist
                                                 : Code::kStreamNotAvailable;
+      // With an unknown outcome, the stream may have them.
+      if (kind == replication::PublishOutcome::Kind::kRefused)
+        RecordErrors(owner_.connection_, last - first + 1, code);
       owner_.session_.EndStreamLater(handle->queue()->name);
     }
     Record({.first = stream::PublishingId(first.value()), .count = last - first + 1, .code = code});
@@ -249,6 +251,7 @@ Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
   counters_.published_confirm += accepted;
   counters_.routed += accepted;
   counters_.published_bytes += bytes;
+  if (!refused.empty()) RecordErrors(connection_, refused.size(), refused.front().code);
   for (const Run& run : refused) publisher.Record(run);
   return is_valid ? Execution::kDone : Execution::kMalformed;
 }
