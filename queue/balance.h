@@ -29,7 +29,7 @@ enum class Departure : uint8_t {
   kDuplicate,
   kRefused,  // At its arrival, for a length limit or for its producer's sequence.
 };
-// What has happened to a message after its death. All but the first mean that it was discarded.
+// Whether a dead message was dead-lettered (the first value), or why it was discarded (all others).
 enum class Fate : uint8_t {
   kDeadLettered,
   kNoExchange,       // The queue has no dead-letter exchange.

@@ -103,7 +103,7 @@ class LossLedger final : public LossSink {
   std::vector<Recurrences::Row> ListRecurrences();
 
  private:
-  // What was used in the current second. An excess is carried over to the next ones.
+  // The ledger's work in the current second. An excess counts against the next seconds.
   class Budget {
    public:
     uint64_t Left(uint64_t limit, int64_t second);

@@ -52,7 +52,7 @@ struct LossSite {
   std::string_view detail = {};  // For a death, the name of its queue::Fate.
 };
 
-// What is known about one lost message, or about several. Borrowed during a call.
+// The description of one lost message, or of several. Borrowed during a call.
 struct LossName {
   std::optional<std::string_view> exchange = std::nullopt;  // Set for a single message.
   std::string_view routing_key = {};

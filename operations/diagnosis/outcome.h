@@ -1,4 +1,4 @@
-// What the rules about outcomes read: the changes of a queue's balance, and repeated events.
+// The input of the rules about outcomes: the changes of a queue's balance, and repeated events.
 #pragma once
 
 #include <cstdint>

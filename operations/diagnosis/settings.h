@@ -10,7 +10,7 @@
 
 namespace warren::operations {
 
-// What one policy loses to another one.
+// A policy that does not apply to some objects, because another policy wins there.
 struct HiddenPolicy {
   cluster::Shared<cluster::Policy> policy{};
   uint64_t matches = 0;  // The queues and exchanges that its pattern and its apply-to select.
