@@ -107,8 +107,16 @@ bool IsOfLeader(const reports::Members& members) {
   return !members.rows().empty() && members.rows(0).state() == RoleName(raft::Role::kLeader);
 }
 
-reports::Members MembersOf(const Context& context, const cluster::Queue& queue) {
+// Whether to list the nodes that the leader is going to add. Its catalog may be older than ours.
+enum class Planned : uint8_t { kLeftOut, kIncluded };
+
+reports::Members MembersOf(const Context& context, const cluster::Queue& queue,
+                           Planned planned = Planned::kLeftOut) {
   Question question;
+  if (planned == Planned::kIncluded) {
+    question.set_vhost(queue.vhost);
+    question.set_name(queue.name);
+  }
   question.set_topic(Question::MEMBERS);
   question.set_group(queue.group.value());
   Report report;
@@ -119,25 +127,28 @@ reports::Members MembersOf(const Context& context, const cluster::Queue& queue) 
   return report.members().empty() ? reports::Members() : report.members(0);
 }
 
-// Returns the voters according to the leader; empty if there is no leader. A removed member may not
-// know of its removal.
-std::vector<NodeId> Voters(const Context& context, const cluster::Queue& queue) {
-  std::vector<NodeId> voters;
-  const reports::Members members = MembersOf(context, queue);
-  if (!IsOfLeader(members)) return voters;
+// Returns whether the leader has exactly the queue's members, and all of them vote. A learner may
+// be promoted at any moment, so a node that is one is not free to go. Only the leader is believed,
+// because a removed member may not know of its removal.
+bool HasSettledMembers(const Context& context, const cluster::Queue& queue) {
+  const reports::Members members = MembersOf(context, queue, Planned::kIncluded);
+  if (!IsOfLeader(members) || std::cmp_not_equal(members.rows_size(), queue.members.size()))
+    return false;
   const MemberList nodes = context.Nodes();
-  for (const api::QueueMember& row : members.rows()) {
+  return absl::c_all_of(members.rows(), [&](const api::QueueMember& row) {
     const MemberList::Node* const node = nodes.Find(row.node());
-    if (row.membership() == "voter")
-      voters.push_back(node == nullptr ? NodeId() : node->record.node);
-  }
-  return voters;
+    return row.membership() == "voter" && node != nullptr &&
+           absl::c_linear_search(queue.members, node->record.node);
+  });
 }
 
 }  // namespace
 
 // The leader knows the state of all members, another member only its own.
 absl::Status ReportMembers(const Context& context, const Question& question, Report* report) {
+  QueuePointer planned;  // Read first: the group follows it.
+  if (question.has_vhost())
+    context.FindQueue(question.vhost(), question.name(), &planned).IgnoreError();
   const auto view = context.broker.ViewGroup(cluster::GroupId(question.group()));
   if (!view || !view->core) return absl::OkStatus();
   const raft::Status& status = *view->core;
@@ -162,6 +173,10 @@ absl::Status ReportMembers(const Context& context, const Question& question, Rep
                                        : MembershipName(status.membership, peer.node)));
     row.set_last(peer.progress.match.value());
     row.set_term(status.hard_state.term.value());
+  }
+  if (planned == nullptr) return absl::OkStatus();
+  for (const NodeId node : planned->members) {
+    if (!status.membership.Contains(node)) members.add_rows()->set_node(member_list.NameOf(node));
   }
   return absl::OkStatus();
 }
@@ -333,11 +348,7 @@ absl::Status AwaitMembers(const Context& context, const cluster::Queue& queue,
       return absl::NotFoundError(
           absl::StrCat("queue '", queue.name, "' was deleted during the move"));
     }
-    std::vector<NodeId> members = now->members;
-    std::sort(members.begin(), members.end());
-    std::vector<NodeId> voters = Voters(context, queue);
-    std::sort(voters.begin(), voters.end());
-    if (voters == members) return absl::OkStatus();
+    if (HasSettledMembers(context, *now)) return absl::OkStatus();
     absl::SleepFor(kPlacementLookInterval);
   }
   return absl::DeadlineExceededError(absl::StrCat(

@@ -33,9 +33,9 @@ absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
 // Submits any number of steps to the catalog, in batches of limited size.
 absl::Status SubmitSteps(const Context& context, std::vector<cluster::Step> steps);
 
-// Waits until the voters of the queue's group are equal to its members in the catalog. Returns
-// NOT_FOUND if the queue was deleted meanwhile, and DEADLINE_EXCEEDED after the timeout; then the
-// group continues to change its members in the background.
+// Waits until the queue's group has exactly its members in the catalog, and all of them vote.
+// Returns NOT_FOUND if the queue was deleted meanwhile, and DEADLINE_EXCEEDED after the timeout;
+// then the group continues to change its members in the background.
 absl::Status AwaitMembers(const Context& context, const cluster::Queue& queue,
                           absl::Duration timeout);
 

@@ -372,7 +372,14 @@ GroupView Group::View() const {
   view.whole = fetcher_ == nullptr;
   if (fetcher_ != nullptr) view.missing = fetcher_->missing();
   view.leads = leading_;
-  if (core_.has_value()) view.core = core_->GetStatus();
+  if (core_.has_value()) {
+    view.core = core_->GetStatus();
+    // The core learns of a new learner only when its entry is applied.
+    for (const NodeId node : to_promote_) {
+      if (leading_ && !view.core->membership.Contains(node))
+        view.core->peers.push_back({.node = node, .progress = {}});
+    }
+  }
   if (!fault_.ok()) view.fault = fault_.ToString();
   return view;
 }

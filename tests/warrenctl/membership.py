@@ -187,6 +187,15 @@ class MembershipTest(unittest.TestCase):
         self.assertEqual(self.members(self.b), {"b": True})
         publish(self.b, "new", b"one")
 
+    def test_a_removal_ends_only_when_the_learner_is_gone(self):
+        """`reset` waits in the same way. A learner that stays is promoted, and its queue then needs a node that has
+        left. The messages make it likely that the removal meets a learner."""
+        publish(self.a, "q", *[bytes(1 << 20)] * 40, **QUORUM)
+        self.b.ctl("join_cluster", self.a.peer_address)
+        await_that(lambda: len(self.a.rows("quorum_status", "q")) == 2, "b gets a replica", every=0.01)
+        self.a.ctl("delete_member", "q", self.b.member)
+        self.assertEqual(len(self.a.rows("quorum_status", "q")), 1)
+
     def test_a_reset_that_is_killed_is_done_or_has_not_begun(self):
         """Kills the node at two moments: after the reset was recorded, and after the old data was
         deleted."""
