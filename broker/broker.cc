@@ -364,7 +364,19 @@ std::vector<Row> Broker::ListOf() {
   return rows;
 }
 
-std::vector<QueueRow> Broker::ListQueues() { return ListOf<QueueRow>(); }
+// Each sample needs this list. The allocator keeps the memory of many small parts, but returns that
+// of one large list.
+std::vector<QueueRow> Broker::ListQueues() {
+  constexpr size_t kQueuesDeclaredMeanwhile = 256;
+  size_t queues = 0;
+  topology()->ForEachVhost([&queues](const VhostView& vhost) { queues += vhost.queue_count(); });
+  std::vector<QueueRow> rows;
+  rows.reserve(queues + kQueuesDeclaredMeanwhile);
+  for (ShardNo shard = 0; shard < shards(); ++shard)
+    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).AddTo(&rows, slice); });
+  return rows;
+}
+
 std::vector<QueueTrafficRow> Broker::ListQueueTraffic() { return ListOf<QueueTrafficRow>(); }
 std::vector<ExchangeTrafficRow> Broker::ListExchangeTraffic() {
   return ListOf<ExchangeTrafficRow>();
