@@ -70,7 +70,11 @@ std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::
   }
   if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
   const auto find_share = [this, id = group->group()] { return HomeOf(id).ReadShareOf(id); };
-  return std::make_unique<streams::Replica>(group, shared_.clock, find_share, config_.planted_bug);
+  const auto on_dropped = [this, id = group->group()](uint64_t entries) {
+    HomeOf(id).OnDiscarded(id, queue::Departure::kDuplicate, entries);
+  };
+  return std::make_unique<streams::Replica>(group, shared_.clock, find_share, on_dropped,
+                                            config_.planted_bug);
 }
 
 // ---- The start ----------------------------------------------------------------------------------

@@ -152,6 +152,12 @@ void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
 uint64_t ShardBroker::OnDiscarded(GroupId group, queue::Departure why, uint64_t messages) {
   const auto queue = FindQueue(group);
   if (queue == nullptr) return 0;
+  if (why == queue::Departure::kDuplicate) {  // Only of streams, which keep no content for it.
+    LossSite site = SiteOfDiscard(*queue, why);
+    site.detail = "its publishing id is not above the last one of its publisher";
+    shared_->losses.Record(site, {.messages = messages});
+    return 0;
+  }
   if (queue::IsDeath(why)) {
     shared_->losses.CountDeaths(*queue, queue::DeadLetterStrategy::kNone,
                                 static_cast<queue::DeathReason>(why), messages);

@@ -53,7 +53,7 @@ std::string QueueText(const QueueBalance& queue) {
   absl::StrAppend(&text, "\n", SectionText("In", queue.arrivals()),
                   SectionText("Out", queue.departures()), SectionText("Present", queue.states()));
   if (std::ranges::any_of(queue.fates(), [](const auto& each) { return each.messages() > 0; }))
-    absl::StrAppend(&text, "\n", SectionText("What became of those that died", queue.fates()));
+    absl::StrAppend(&text, "\n", SectionText("Fates of the dead messages", queue.fates()));
   if (queue.has_missed_by_consumers())
     absl::StrAppendFormat(&text, "\n%-30s %12d\n", "Missed by consumers",
                           queue.missed_by_consumers());

@@ -54,9 +54,11 @@ Content Without(const std::vector<bool>& is_dropped, const Content& content) {
 
 }  // namespace
 
-Leader::Leader(replication::GroupHandle* group, const Machine* machine, PlantedBug bug)
+Leader::Leader(replication::GroupHandle* group, const Machine* machine, const DroppedFn* on_dropped,
+               PlantedBug bug)
     : group_(group),
       machine_(*machine),
+      on_dropped_(*on_dropped),
       bug_(bug),
       since_(group->Clock()),
       version_(machine->version()),
@@ -94,11 +96,13 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   if (call.content.entries > 0 && !SetClockFor(call)) return ask_again("the leader is busy");
 
   AppendResult result;
-  Record record = RemoveDuplicates(std::move(call), &result);
+  uint64_t old_ids = 0;
+  Record record = RemoveDuplicates(std::move(call), &result, &old_ids);
   auto& batch = std::get<Appended>(record.change);
   batch.node = asker.node;
   if (!Propose(record, &asker)) return duplicates_.reset();
   duplicates_->Note(batch);
+  if (old_ids > 0) on_dropped_(old_ids);
   const bool is_early = base::IsPlanted<PlantedBug::kStreamConfirmedEarly>(bug_);
   AnswerInOrder({is_early ? raft::Index() : proposed_, asker, AnswerOf(result)});
 }
@@ -125,7 +129,7 @@ bool Leader::SetClockFor(const AppendCall& call) {
 }
 
 // A batch of duplicates still becomes an entry, so it is confirmed after the originals.
-Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
+Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result, uint64_t* old_ids) {
   Appended batch = {.writer = call.writer,
                     .node = {},
                     .incarnation = call.incarnation,
@@ -146,6 +150,7 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
     for (size_t i = 0; i < run.ids.size(); ++i) {
       if (last && run.ids[i] <= *last) {
         drop(run.first + i);
+        ++*old_ids;
       } else {
         last = run.ids[i];
       }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,8 +21,12 @@ namespace warren::broker::streams {
 // Thread safety: owned by the group's shard.
 class Leader {
  public:
-  // Both pointers must outlive it.
-  Leader(replication::GroupHandle* group, const Machine* machine, PlantedBug bug);
+  // Gets the number of entries that were dropped for their publishing ids.
+  using DroppedFn = std::function<void(uint64_t entries)>;
+
+  // The pointers must outlive it.
+  Leader(replication::GroupHandle* group, const Machine* machine, const DroppedFn* on_dropped,
+         PlantedBug bug);
 
   void Append(const Asker& asker, AppendCall call);
   void Execute(const Asker& asker, Change change);  // For Configure and Remove.
@@ -47,7 +52,7 @@ class Leader {
     std::optional<raft::LogTime> suspected_since;
   };
 
-  Record RemoveDuplicates(AppendCall call, AppendResult* result);
+  Record RemoveDuplicates(AppendCall call, AppendResult* result, uint64_t* old_ids);
   bool Upgrade();  // Returns whether the next entry is applied with at least the second version.
   bool Propose(const Record& record, const Asker* asker);
   bool IsIdle() const {
@@ -61,6 +66,7 @@ class Leader {
 
   replication::GroupHandle* const group_;
   const Machine& machine_;
+  const DroppedFn& on_dropped_;
   const PlantedBug bug_;
   const raft::LogTime since_;
   ClockSetting clock_setting_ = machine_.chunk_times().setting();  // As last proposed.

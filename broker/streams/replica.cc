@@ -7,8 +7,9 @@
 namespace warren::broker::streams {
 
 Replica::Replica(replication::Group* group, const base::Clock* clock,
-                 ReadService::FindShareFn find_share, PlantedBug bug)
+                 ReadService::FindShareFn find_share, Leader::DroppedFn on_dropped, PlantedBug bug)
     : group_(group),
+      on_dropped_(std::move(on_dropped)),
       bug_(bug),
       machine_(queue::QueueConfig()),
       reads_(group, &machine_.segments(), &machine_.chunk_times(), clock, std::move(find_share),
@@ -148,7 +149,7 @@ void Replica::AnswerQueries() {
 // ---- Leading ------------------------------------------------------------------------------------
 
 void Replica::StartLeading(raft::Term) {
-  leader_ = std::make_unique<Leader>(group_, &machine_, bug_);
+  leader_ = std::make_unique<Leader>(group_, &machine_, &on_dropped_, bug_);
 }
 
 void Replica::StopLeading(NodeId leader) {

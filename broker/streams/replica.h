@@ -21,7 +21,7 @@ class Replica final : public replication::StateMachine {
  public:
   // Both pointers must outlive it. The group calls Restore() first.
   Replica(replication::Group* group, const base::Clock* clock, ReadService::FindShareFn find_share,
-          PlantedBug bug);
+          Leader::DroppedFn on_dropped, PlantedBug bug);
 
   // For GroupSpec::state. Requires: config.Validate().ok(), and config.stream is set.
   static std::string InitialState(const queue::QueueConfig& config);
@@ -58,6 +58,7 @@ class Replica final : public replication::StateMachine {
   void OnQuestion(const Asker& asker, const replication::Question& question);
 
   replication::Group* const group_;
+  const Leader::DroppedFn on_dropped_;
   const PlantedBug bug_;
   Machine machine_;
   ReadService reads_;

@@ -5,6 +5,7 @@ import tempfile
 import unittest
 
 from tests.harness.sites import Sites
+from tests.harness.stream_client import StreamClient, blob, u8
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
 from tests.standby.clients import QUORUM, STREAM, ask, table
@@ -192,6 +193,20 @@ class OneNodeTest(BalanceCase):
         self.assertIsNotNone(reader.next(TIMEOUT))
         balance = self.await_queue(self.node, "s", arrivals={"published": 20})
         self.assertIn(balance["missed_by_consumers"], range(removed - 2, balance["out"] - 1))
+
+    def test_a_stream_counts_the_messages_of_a_publisher_that_counts_from_the_start_again(self):
+        declare(self.node, "s", STREAM)
+        client = StreamClient(self.node.stream_port)
+        self.addCleanup(client.close)
+        client.handshake(self.node.login)
+        self.assertEqual(client.code("declare_publisher", u8(0), "till", "s"), 1)
+        for ids in (range(5), range(7)):
+            client.publish(0, {number: blob(b"\0\x53\x75\xa0\0") for number in ids})
+            client.confirms(len(ids))
+        self.await_queue(self.node, "s", arrivals={"published": 7})
+        loss, = self.await_totals(self.node, refused_by_queue=5)["recent"]
+        self.assertEqual((loss["queue"], loss["messages"]), ("s", 5))
+        self.assertIn("publishing id", loss["detail"])
 
     def test_a_marked_finding_is_no_warning_and_is_exported(self):
         declare(self.node, "q", {"x-dead-letter-exchange": "none"})
