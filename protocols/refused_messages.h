@@ -9,7 +9,7 @@
 namespace warren::broker {
 
 inline void RecordRefused(const ClientContext& client, uint64_t messages, std::string_view why) {
-  if (client.vhost().empty()) return;
+  if (messages == 0 || client.vhost().empty()) return;
   if (LossSink* const losses = client.platform().losses) {
     losses->Record({.vhost = client.vhost(), .reason = LossReason::kRefused, .detail = why},
                    {.client = &client, .messages = messages});

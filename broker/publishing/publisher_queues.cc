@@ -126,6 +126,12 @@ void Publisher::RecordUnsent(const Waiting& waiting, std::string_view why) const
 void Publisher::Stop() {
   for (const Waiting& each : waiting_)
     RecordUnsent(each, "its channel has ended while it waited for room");
+  if (LossSink* const losses = sender_.platform->losses;
+      losses != nullptr && state_ == State::kAwaitsAccess) {
+    losses->Record({.vhost = sender_.client->vhost(),
+                    .detail = "its channel has ended while it waited for its turn or its rights"},
+                   {.user = sender_.client->user()});
+  }
   lifetime_.End();
   handles_.ForgetAll(this);
   waiting_.Clear();

@@ -33,6 +33,7 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   platform_.registry = &registry;
   platform_.replies = &replies;
   platform_.router = &router;
+  platform_.losses = &losses;
   platform_.counters = [this](std::string_view) { return &counters; };
   platform_.now = [this] { return now; };
   platform_.random = [this] { return random_.Next(); };

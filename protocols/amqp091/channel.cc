@@ -3,9 +3,13 @@
 #include <utility>
 #include <variant>
 
+#include "protocols/refused_messages.h"
+
 namespace warren::broker::amqp091 {
 
 using amqp::ReplyCode;
+
+Channel::~Channel() { RecordRefused(connection_, backlog_.Discard(), "its connection has ended"); }
 
 template <typename MethodT>
 void Channel::Handle(const MethodT&) {

@@ -25,6 +25,7 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
  public:
   Channel(Connection* connection, uint16_t number)
       : ClientChannel(connection, number), connection_(*connection) {}
+  ~Channel() override;
 
   // Methods, headers and bodies may be passed only while the channel is not busy.
   void OnMethod(const amqp::Method& method);

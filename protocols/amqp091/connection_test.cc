@@ -121,6 +121,19 @@ TEST_F(ConnectionTest, WaitingChannelDoesNotBlockOthers) {
   broker_.Disconnect(std::move(connection), "");
 }
 
+TEST_F(ConnectionTest, MessagesBehindAWaitingMethodCountAsRefusedIfTheConnectionEnds) {
+  broker_.losses.Open("/");
+  {
+    TestClient client(&broker_);
+    Open(client);
+    std::string bytes;
+    amqp::AppendMethodFrame(&bytes, 1, amqp::QueueDeclare{.queue = "a"});
+    for (int i = 0; i < 2; ++i) amqp::AppendMethodFrame(&bytes, 1, amqp::BasicPublish{});
+    ASSERT_EQ(client.connection().OnBytes(base::Bytes::Copy(bytes)).consumed, bytes.size());
+  }
+  EXPECT_EQ(broker_.losses.AccountOf("/").counts[LossReason::kRefused], 2u);
+}
+
 TEST_F(ConnectionTest, BufferOfAWaitingChannelIsLimited) {
   TestClient client(&broker_);
   Open(client);

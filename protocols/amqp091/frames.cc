@@ -145,9 +145,7 @@ void Connection::OnMethodFrame(const amqp::FrameView& frame) {
 bool Connection::OnChannelFrame(const amqp::FrameView& frame, std::string_view whole,
                                 const base::Bytes& chunk) {
   if (state_ > State::kOpen) {
-    if (frame.type == FrameType::kMethod &&
-        amqp::PeekMethodId(frame.payload) == amqp::BasicPublish::kId)
-      RecordRefused(*this, 1, "its connection was closing");
+    if (IsPublish(frame)) RecordRefused(*this, 1, "its connection was closing");
     return true;
   }
   if (state_ != State::kOpen) {
@@ -199,6 +197,7 @@ void Connection::DrainBacklog(uint16_t number) {
       OnContentFrame(channel, frame, whole);
     }
   }
+  RecordRefused(*this, frames.Discard(), "its connection was closing");
   Resume();  // The next frame may have waited for these.
 }
 

@@ -1,14 +1,22 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 
+#include "amqp/frame.h"
+#include "amqp/methods.h"
 #include "base/bytes.h"
 #include "base/ring.h"
 #include "broker/limits/vhost_quota.h"
 
 namespace warren::broker::amqp091 {
+
+inline bool IsPublish(const amqp::FrameView& frame) {
+  return frame.type == amqp::FrameType::kMethod &&
+         amqp::PeekMethodId(frame.payload) == amqp::BasicPublish::kId;
+}
 
 // PendingFrames: the frames that a channel receives while it waits for an answer. So the other
 // channels of its connection can continue. If there is no room for another frame, the connection is
@@ -41,9 +49,14 @@ class PendingFrames {
     memory_.Set(memory_.bytes() - frames_.front().size());
     frames_.PopFront();
   }
-  void Clear() {
-    frames_.Clear();
-    memory_.Set(0);
+  // Removes all frames. Returns the number of messages that they would have published.
+  uint64_t Discard() {
+    uint64_t messages = 0;
+    for (; !empty(); PopFront()) {
+      const amqp::FrameView frame = amqp::ParseFrame(front().view(), 0).frame;
+      if (IsPublish(frame)) ++messages;
+    }
+    return messages;
   }
 
  private:

@@ -48,7 +48,7 @@ void Channel::OnBody(std::string_view payload, const base::Bytes& chunk) {
 }
 
 void Channel::RefuseUnfinished(const amqp::ReplyError& error) {
-  RecordRefused(connection_, 1, error.text);
+  if (WantsContent()) RecordRefused(connection_, 1, error.text);  // Else the publisher counts it.
   connection_.platform().unfinished->End(&unfinished_);
   content_ = ContentAssembler();
   method_ = amqp::BasicPublish::kId;

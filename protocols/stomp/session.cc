@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 
 #include "protocols/refused_messages.h"
@@ -34,6 +33,7 @@ void Session::Finish(uint64_t confirm) {
 }
 
 void Session::Reject(std::string_view message, std::string_view detail) {
+  if (std::exchange(prepares_message_, false)) RecordRefused(connection_, 1, detail);
   SendReceipts();
   connection_.Report(message, detail, ReceiptHeader(frame_));
   frame_.headers.clear();
@@ -42,6 +42,7 @@ void Session::Reject(std::string_view message, std::string_view detail) {
 
 bool Session::Passes(const Refusal& refusal) {
   if (!refusal) return true;
+  if (std::exchange(prepares_message_, false)) RecordRefused(connection_, 1, refusal->text);
   SendReceipts();
   connection_.Fail(*refusal, ReceiptHeader(frame_));
   return false;
@@ -111,7 +112,7 @@ void Session::Flush() {
 void Session::Send() {
   constexpr size_t kDeclaredMax = 1024;
   Transaction* transaction = nullptr;
-  absl::Cleanup count_as_refused = [this] { RecordRefused(connection_, 1, "invalid SEND frame"); };
+  prepares_message_ = true;
   std::optional<Address> target = ReadDestination("destination");
   if (!target || !ReadTransaction(&transaction)) return;
   if (target->kind == Address::Kind::kTemporary)
@@ -122,13 +123,9 @@ void Session::Send() {
   properties_ = *std::move(properties);
   const bool is_declared = target_.kind != Address::Kind::kQueue ||
                            (declared_.contains(target_.key) && declarer().HasQueue(target_.key));
-  if (is_declared) {
-    std::move(count_as_refused).Cancel();
-    return PrepareReplies();
-  }
+  if (is_declared) return PrepareReplies();
   absl::StatusOr<QueueDeclaration> queue = QueueFor(target_, frame_);
   if (!queue.ok()) return Reject("Invalid header", std::string(queue.status().message()));
-  std::move(count_as_refused).Cancel();
   declarer().DeclareQueue(*std::move(queue), Then<QueueDeclared>([this](const QueueDeclared&) {
     if (declared_.size() >= kDeclaredMax) declared_.clear();
     declared_.insert(target_.key);
@@ -158,6 +155,7 @@ void Session::PrepareReplies() {
 }
 
 void Session::Publish() {
+  prepares_message_ = false;
   const std::string* const name = frame_.Find("transaction");
   Transaction* const transaction = name == nullptr ? nullptr : transactions().Find(*name);
   const std::string properties = properties_.Encode();

@@ -92,6 +92,7 @@ class Session final : public ClientChannel {
   Address target_;
   amqp::Properties properties_;
   uint64_t confirm_ = 0;
+  bool prepares_message_ = false;  // The publisher has not seen the message of the SEND yet.
 
   std::deque<Receipt> receipts_;
   size_t receipt_bytes_ = 0;

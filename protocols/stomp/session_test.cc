@@ -165,6 +165,21 @@ TEST_F(StompSessionTest, QueueNameWithALineEndIsRefused) {
   EXPECT_EQ(Ask("SEND\nreceipt:1\ndestination:/queue/a\\nb"), "ERROR Invalid header 1");
 }
 
+TEST_F(StompSessionTest, MessageThatEndsBeforeItIsPublishedCountsOnce) {
+  broker_.losses.Open("/");
+  const auto refused = [this] {
+    return broker_.losses.AccountOf("/").counts[LossReason::kRefused];
+  };
+  Ask("SEND\ndestination:/unknown/x");
+  EXPECT_EQ(refused(), 1u);
+  Ask("SEND\ndestination:/queue/q\nreply-to:/unknown/x");
+  Ask("SUBSCRIBE\nid:1\ndestination:/unknown/x");
+  EXPECT_EQ(refused(), 2u);
+  Ask("SEND\ndestination:/queue/amq.reserved");
+  EXPECT_TRUE(IsOver());
+  EXPECT_EQ(refused(), 3u);
+}
+
 TEST_F(StompSessionTest, TemporaryQueueReceivesRepliesAndEndsWithTheConnection) {
   Ask("SUBSCRIBE\nid:1\ndestination:q");
   client_->Send("SEND\ndestination:q\nreply-to:/temp-queue/t");
