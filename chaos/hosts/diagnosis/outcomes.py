@@ -212,6 +212,16 @@ def a_consumer_misses_its_heartbeats_in_each_job(scene):
 
 
 @_incident
+def a_consumer_exceeds_its_timeout_in_each_job(scene):
+    _, worker = scene.flow("exports", 0.2, {"x-consumer-timeout": 5000}, prefetch=1, **named("exporter"))
+    yield (_Error("exporter", says="exceeds its timeout"), Possible("unfinished_work", "exports"),
+           Possible("aging_messages", "exports"))
+    worker.pause = 12
+    yield
+    worker.pause = 0
+
+
+@_incident
 def a_consumer_acknowledges_twice(scene):
     _, worker = scene.flow("notices", 4, kind="classic", **named("notifier"))
     yield _Error("notifier", says="same error"),
