@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "cluster/placement/placement.h"
 #include "operations/replicas.h"
 #include "raft/quorum.h"
@@ -20,6 +21,8 @@ using cluster::NodeId;
 
 // Queues that must be copied may be large.
 constexpr absl::Duration kReplicaTimeout = absl::Hours(1);
+// With Loss::kAccepted, a move that another command has begun gets this time to end.
+constexpr absl::Duration kLossAcceptedAfter = absl::Seconds(20);
 constexpr size_t kNamed = 5;
 
 uint64_t MessagesIn(const queue::Counts& counts) {
@@ -154,7 +157,33 @@ absl::Status NodeEvacuation::CheckLoss(Spares spares) const {
   return lost.empty() ? absl::OkStatus() : Refusal(lost, messages_lost);
 }
 
+// The catalog forgets a member at once, but the group needs it until the new members have its log.
+absl::Status NodeEvacuation::AwaitEarlierMoves() const {
+  std::vector<QueuePointer> moved;
+  context_.LookAtState([&](const cluster::State& state) {
+    for (const auto& [vhost_name, vhost] : state.vhosts()) {
+      for (const auto& [name, queue] : vhost.queues) {
+        if (queue->has_moved && !absl::c_linear_search(queue->members, context_.Self()))
+          moved.push_back(queue);
+      }
+    }
+  });
+  const base::MonotonicTime until =
+      context_.clock.Now() + (loss_ == Loss::kAccepted ? kLossAcceptedAfter : kReplicaTimeout);
+  for (const QueuePointer& queue : moved) {
+    const absl::Status left = AwaitOwnRemoval(context_, *queue, until - context_.clock.Now());
+    if (left.ok() || absl::IsNotFound(left)) continue;
+    if (loss_ == Loss::kAccepted && context_.clock.Now() >= until) break;
+    return absl::Status(left.code(), absl::StrCat(left.message(),
+                                                  ". It needs this node until then; to leave "
+                                                  "nevertheless, add --for-good"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status NodeEvacuation::AddReplicas() {
+  // Clients are still served during this wait.
+  if (loss_ == Loss::kRefused) WARREN_RETURN_IF_ERROR(AwaitEarlierMoves());
   std::vector<Part> grown;
   for (Part& part : Parts(Spares::kTaken)) {
     std::vector<NodeId> all = part.queue->members;
@@ -176,7 +205,8 @@ absl::Status NodeEvacuation::RemoveReplicas() {
     if (const absl::Status gone = DeleteEmpty(parts); !gone.ok()) return gone;
   }
   std::erase_if(parts, [](const Part& part) { return part.others.empty(); });
-  return Place(parts);
+  WARREN_RETURN_IF_ERROR(Place(parts));
+  return AwaitEarlierMoves();
 }
 
 absl::Status NodeEvacuation::Restore() {

@@ -54,6 +54,7 @@ class NodeEvacuation {
   enum class Spares : uint8_t { kLeftOut, kTaken };  // Whether to select nodes for new replicas.
   std::vector<Part> Parts(Spares spares) const;
   absl::Status CheckLoss(Spares spares) const;
+  absl::Status AwaitEarlierMoves() const;
   absl::Status Place(const std::vector<Part>& parts);
   absl::Status DeleteEmpty(const std::vector<Part>& parts) const;
 

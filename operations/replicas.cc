@@ -142,6 +142,33 @@ bool HasSettledMembers(const Context& context, const cluster::Queue& queue) {
   });
 }
 
+bool HasRemovedThisNode(const Context& context, const cluster::Queue& queue) {
+  // A replica is deleted only after the leader has confirmed its removal.
+  if (!context.broker.ViewGroup(queue.group)) return true;
+  const reports::Members members = MembersOf(context, queue, Planned::kIncluded);
+  const std::string self = context.Nodes().NameOf(context.Self());
+  return IsOfLeader(members) &&
+         std::ranges::count(members.rows(), self, &api::QueueMember::node) == 0;
+}
+
+absl::Status AwaitMove(const Context& context, const cluster::Queue& queue, absl::Duration timeout,
+                       absl::FunctionRef<bool(const Context&, const cluster::Queue&)> has_ended) {
+  const base::Clock& clock = context.clock;
+  const base::MonotonicTime until = clock.Now() + std::min(timeout, context.time_left);
+  while (clock.Now() < until && !context.is_cancelled()) {
+    broker::QueuePointer now;
+    const bool is_there = context.FindQueue(queue.vhost, queue.name, &now).ok();
+    if (!is_there || now->group != queue.group) {
+      return absl::NotFoundError(
+          absl::StrCat("queue '", queue.name, "' was deleted during the move"));
+    }
+    if (has_ended(context, *now)) return absl::OkStatus();
+    absl::SleepFor(kPlacementLookInterval);
+  }
+  return absl::DeadlineExceededError(absl::StrCat(
+      "queue '", queue.name, "' is still being moved; quorum_status shows its members"));
+}
+
 }  // namespace
 
 // The leader knows the state of all members, another member only its own.
@@ -234,6 +261,7 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
     changes.emplace_back(queue, std::move(members));
   }
   WARREN_RETURN_IF_ERROR(SubmitSteps(context, std::move(steps)));
+  absl::Status result;
   for (const auto& [queue, members] : changes) {
     const absl::Status followed =
         members.empty() ? LastOne(*queue) : AwaitMembers(context, *queue, kMemberTimeout);
@@ -242,9 +270,10 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
     row.set_name(queue->name);
     row.set_size(static_cast<uint32_t>(std::max<size_t>(members.size(), 1)));
     row.set_result(followed.ok() ? "ok" : std::string(followed.message()));
+    if (absl::IsDeadlineExceeded(followed)) result.Update(followed);
     if (!done(row)) break;
   }
-  return absl::OkStatus();
+  return result;
 }
 
 absl::Status TransferLeadership(const Context& context, const api::ChangeMemberRequest& request) {
@@ -339,20 +368,12 @@ absl::Status SubmitSteps(const Context& context, std::vector<cluster::Step> step
 
 absl::Status AwaitMembers(const Context& context, const cluster::Queue& queue,
                           absl::Duration timeout) {
-  const base::Clock& clock = context.clock;
-  const base::MonotonicTime until = clock.Now() + std::min(timeout, context.time_left);
-  while (clock.Now() < until && !context.is_cancelled()) {
-    broker::QueuePointer now;
-    const bool is_there = context.FindQueue(queue.vhost, queue.name, &now).ok();
-    if (!is_there || now->group != queue.group) {
-      return absl::NotFoundError(
-          absl::StrCat("queue '", queue.name, "' was deleted during the move"));
-    }
-    if (HasSettledMembers(context, *now)) return absl::OkStatus();
-    absl::SleepFor(kPlacementLookInterval);
-  }
-  return absl::DeadlineExceededError(absl::StrCat(
-      "queue '", queue.name, "' is still being moved; quorum_status shows its members"));
+  return AwaitMove(context, queue, timeout, HasSettledMembers);
+}
+
+absl::Status AwaitOwnRemoval(const Context& context, const cluster::Queue& queue,
+                             absl::Duration timeout) {
+  return AwaitMove(context, queue, timeout, HasRemovedThisNode);
 }
 
 }  // namespace warren::operations

@@ -21,7 +21,8 @@ absl::StatusOr<std::vector<api::QueueMember>> ListMembers(const Context& context
 enum class MemberChange : uint8_t { kAdd, kDelete };
 absl::Status ChangeMember(const Context& context, MemberChange change,
                           const api::ChangeMemberRequest& request);
-// Calls `done` with the result of each queue, until it returns false.
+// Calls `done` with the result of each queue, until it returns false. Returns DEADLINE_EXCEEDED if
+// a move has not ended.
 absl::Status ChangeMembers(const Context& context, MemberChange change,
                            const api::ChangeMembersRequest& request,
                            absl::FunctionRef<bool(const api::ChangedQueue&)> done);
@@ -38,5 +39,8 @@ absl::Status SubmitSteps(const Context& context, std::vector<cluster::Step> step
 // then the group continues to change its members in the background.
 absl::Status AwaitMembers(const Context& context, const cluster::Queue& queue,
                           absl::Duration timeout);
+// The same, but only until the group no longer has this node.
+absl::Status AwaitOwnRemoval(const Context& context, const cluster::Queue& queue,
+                             absl::Duration timeout);
 
 }  // namespace warren::operations

@@ -1,6 +1,7 @@
 """Tests of nodes that join and leave clusters, with and without a restart."""
 
 import contextlib
+import json
 import pathlib
 import subprocess
 import unittest
@@ -195,6 +196,16 @@ class MembershipTest(unittest.TestCase):
         await_that(lambda: len(self.a.rows("quorum_status", "q")) == 2, "b gets a replica", every=0.01)
         self.a.ctl("delete_member", "q", self.b.member)
         self.assertEqual(len(self.a.rows("quorum_status", "q")), 1)
+
+    def test_a_reset_waits_for_a_move_that_a_policy_has_begun(self):
+        self.b.ctl("join_cluster", self.a.peer_address)
+        publish(self.b, "q", *[bytes(1 << 20)] * 20)
+        self.a.ctl("set_policy", "move", "^q$", json.dumps({"ha-mode": "nodes", "ha-params": [self.a.member]}))
+        await_that(lambda: self.b.rows("list_queues", "members") == [{"members": [self.a.member]}],
+                   "the catalog names only a", every=0.01)
+        self.b.ctl("reset")
+        self.await_view(self.a, {"a": True}, {"q": 20})
+        publish(self.a, "q", b"one")
 
     def test_a_reset_that_is_killed_is_done_or_has_not_begun(self):
         """Kills the node at two moments: after the reset was recorded, and after the old data was
