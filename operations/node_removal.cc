@@ -23,11 +23,11 @@ absl::Status CheckOtherMembers(const Context& context, const MemberList::Node& n
   context.LookAtState([&](const cluster::State& state) {
     for (const auto& [vhost_name, vhost] : state.vhosts()) {
       for (const auto& [name, queue] : vhost.queues) {
-        if (!queue->is_movable() || queue->is_temporary()) continue;
-        if (queue->has_moved && queue->members.size() > 1 &&
-            std::ranges::count(queue->members, node.record.node) > 0)
-          moved[queue->group] = queue;
-        if (queue->members.size() != 1 || queue->members.front() != node.record.node) continue;
+        if (queue->is_temporary()) continue;
+        const bool is_only_there = queue->members == std::vector{node.record.node};
+        // Also if the catalog no longer names the node, because the group may not have followed.
+        if (queue->has_moved && !is_only_there) moved[queue->group] = queue;
+        if (!is_only_there || !queue->is_movable()) continue;
         if (++lost == 1) first = absl::StrCat("'", name, "' in vhost '", vhost_name, "'");
       }
     }

@@ -306,7 +306,8 @@ std::set<GroupId> FindDependentOn(const Context& context, NodeId lost,
       if (queue == queues.end() || !row.member().is_whole() || row.member().last_index() == 0)
         continue;
       // One of two members is always stranded without the other.
-      if (!row.member().is_stranded() || queue->second->members.size() == 2)
+      const std::vector<NodeId>& members = queue->second->members;
+      if (!row.member().is_stranded() || (members.size() == 2 && IsAmong(members, lost)))
         dependent.erase(queue->first);
     }
   }

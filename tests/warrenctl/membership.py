@@ -130,6 +130,26 @@ class MembershipTest(unittest.TestCase):
         self.assertEqual((self.members(self.a), messages(self.a)),
                          ({"a": True, "b": True}, {}))
 
+    def test_a_node_is_not_forgotten_before_its_queue_has_moved_away(self):
+        lost = self.start("c")
+        for node in (self.b, lost):
+            node.ctl("join_cluster", self.a.peer_address)
+        await_that(lambda: self.a.attempt("check_if_node_is_quorum_critical").returncode == 0, "all three nodes vote")
+        publish(lost, "only", b"one", **QUORUM, **{"x-quorum-initial-group-size": wire.Value("I", 1)})
+        self.b.kill()
+        for words, members in ((("grow", "b", "all"), ["warren@c", "warren@b"]), (("shrink", "c"), ["warren@b"])):
+            def has_changed(words=words, members=members):
+                self.assertNotEqual(self.a.attempt(*words, "--timeout", "2").returncode, 0, "b is down")
+                return self.a.rows("list_queues", "members") == [{"members": members}]
+
+            await_that(has_changed, f"the catalog names {members}")
+        lost.kill()
+        self.b.start()
+        await_that(lambda: not self.members(self.a)["c"], "'c' is missed")
+        self.assertIn("'only' in vhost '/'", self.a.ctl("forget_cluster_node", "c", code=69))
+        lost.start()
+        self.await_view(self.a, {"a": True, "b": True, "c": True}, {"only": 1})
+
     def test_the_only_voter_is_critical_while_another_node_joins(self):
         with subprocess.Popen([programs.path("warrenctl"), "-n", self.b.data, "join_cluster", self.a.peer_address],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as join:
