@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -65,6 +66,15 @@ bool HasMajority(const std::vector<NodeId>& members, const MemberList& member_li
       std::count_if(members.begin(), members.end(),
                     [&member_list](NodeId node) { return member_list.IsUp(node); }));
   return up >= raft::MajorityOf(members.size());
+}
+
+// Other commands, such as the reset of a second node, may change the members of the same queues.
+absl::Status RepeatAfterConflicts(absl::FunctionRef<absl::Status()> plan_and_submit) {
+  constexpr int kAttempts = 20;
+  absl::Status status = plan_and_submit();
+  for (int attempt = 1; attempt < kAttempts && absl::IsAborted(status); ++attempt)
+    status = plan_and_submit();
+  return status;
 }
 
 absl::Status Refusal(const std::vector<QueuePointer>& lost, uint64_t messages) {
@@ -184,48 +194,69 @@ absl::Status NodeEvacuation::AwaitEarlierMoves() const {
 absl::Status NodeEvacuation::AddReplicas() {
   // Clients are still served during this wait.
   if (loss_ == Loss::kRefused) WARREN_RETURN_IF_ERROR(AwaitEarlierMoves());
-  std::vector<Part> grown;
-  for (Part& part : Parts(Spares::kTaken)) {
-    std::vector<NodeId> all = part.queue->members;
-    for (const NodeId node : part.others) {
-      if (!absl::c_linear_search(all, node)) all.push_back(node);
+  return RepeatAfterConflicts([this] {
+    std::vector<Part> grown;
+    for (Part& part : Parts(Spares::kTaken)) {
+      std::vector<NodeId> all = part.queue->members;
+      for (const NodeId node : part.others) {
+        if (!absl::c_linear_search(all, node)) all.push_back(node);
+      }
+      if (all.size() == part.queue->members.size()) continue;
+      part.others = std::move(all);
+      grown.push_back(std::move(part));
     }
-    if (all.size() == part.queue->members.size()) continue;
-    part.others = std::move(all);
-    grown.push_back(std::move(part));
-  }
-  return Place(grown);
+    return Place(grown);
+  });
 }
 
 absl::Status NodeEvacuation::RemoveReplicas() {
-  std::vector<Part> parts = Parts(Spares::kLeftOut);
-  // Includes queues and messages that clients have added in the meantime.
-  if (const absl::Status now = CheckLoss(Spares::kLeftOut); !now.ok()) return now;
-  if (loss_ == Loss::kRefused) {
-    if (const absl::Status gone = DeleteEmpty(parts); !gone.ok()) return gone;
-  }
-  std::erase_if(parts, [](const Part& part) { return part.others.empty(); });
-  WARREN_RETURN_IF_ERROR(Place(parts));
-  return AwaitEarlierMoves();
+  const auto stays = [](const Part& part) { return part.others.empty(); };
+  return RepeatAfterConflicts([&]() -> absl::Status {
+    std::vector<Part> parts = Parts(Spares::kLeftOut);
+    // Includes queues and messages that clients have added in the meantime.
+    WARREN_RETURN_IF_ERROR(CheckLoss(Spares::kLeftOut));
+    if (loss_ == Loss::kRefused) WARREN_RETURN_IF_ERROR(DeleteEmpty(parts));
+    std::erase_if(parts, stays);
+    WARREN_RETURN_IF_ERROR(Place(parts));
+    WARREN_RETURN_IF_ERROR(AwaitEarlierMoves());
+    // Another node that leaves may have given this one a replica meanwhile.
+    WARREN_RETURN_IF_ERROR(CheckLoss(Spares::kLeftOut));
+    if (absl::c_all_of(Parts(Spares::kLeftOut), stays)) return absl::OkStatus();
+    return absl::AbortedError("other commands keep placing replicas on this node; try again");
+  });
 }
 
+// A former member that another command has removed meanwhile may be leaving, so it does not return.
 absl::Status NodeEvacuation::Restore() {
-  std::vector<cluster::Step> steps;
-  for (auto& [group, members] : before_) {
-    steps.emplace_back(cluster::PlaceQueue{.group = group, .members = std::move(members)});
-  }
-  before_.clear();
-  return SubmitSteps(context_, std::move(steps));
+  const auto before = std::exchange(before_, {});
+  return RepeatAfterConflicts([&] {
+    std::vector<cluster::Step> steps;
+    context_.LookAtState([&](const cluster::State& state) {
+      for (const auto& [group, former] : before) {
+        const QueuePointer* const queue = state.FindQueue(group);
+        if (queue == nullptr) continue;
+        const std::vector<NodeId>& now = (*queue)->members;
+        std::vector<NodeId> members = former;
+        std::erase_if(members, [&](NodeId node) {
+          return node != context_.Self() && !absl::c_linear_search(now, node);
+        });
+        steps.emplace_back(
+            cluster::PlaceQueue{.group = group, .members = members, .expected_members = now});
+      }
+    });
+    return SubmitSteps(context_, std::move(steps));
+  });
 }
 
 absl::Status NodeEvacuation::Place(const std::vector<Part>& parts) {
   std::vector<cluster::Step> steps;
   for (const Part& part : parts) {
-    before_.try_emplace(part.queue->group, part.queue->members);
-    steps.emplace_back(cluster::PlaceQueue{.group = part.queue->group, .members = part.others});
+    const cluster::Queue& queue = *part.queue;
+    before_.try_emplace(queue.group, queue.members);
+    steps.emplace_back(cluster::PlaceQueue{
+        .group = queue.group, .members = part.others, .expected_members = queue.members});
   }
-  if (const absl::Status placed = SubmitSteps(context_, std::move(steps)); !placed.ok())
-    return placed;
+  WARREN_RETURN_IF_ERROR(SubmitSteps(context_, std::move(steps)));
   for (const Part& part : parts) {
     const absl::Status there = AwaitMembers(context_, *part.queue, kReplicaTimeout);
     if (!there.ok() && !absl::IsNotFound(there)) return there;

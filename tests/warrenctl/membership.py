@@ -1,5 +1,6 @@
 """Tests of nodes that join and leave clusters, with and without a restart."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -226,6 +227,21 @@ class MembershipTest(unittest.TestCase):
         self.b.ctl("reset")
         self.await_view(self.a, {"a": True}, {"q": 20})
         publish(self.a, "q", b"one")
+
+    def test_two_resets_at_once_leave_no_queue_down(self):
+        """Either may be refused. Several rounds, because the commands must meet."""
+        leavers = self.b, self.start("c")
+        publish(self.a, "q", b"one", **QUORUM)
+        for number in range(1, 4):
+            for node in leavers:
+                if node.name not in self.members(self.a):
+                    node.ctl("join_cluster", self.a.peer_address)
+            await_that(lambda: [row["Membership"] for row in self.a.rows("quorum_status", "q")] == ["voter"] * 3,
+                       "all three nodes vote")
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(lambda node: node.attempt("reset", "--timeout", "30"), leavers))
+            await_that(lambda number=number: messages(self.a) == {"q": number}, "the queue answers")
+            publish(self.a, "q", b"more", **QUORUM)
 
     def test_a_reset_that_is_killed_is_done_or_has_not_begun(self):
         """Kills the node at two moments: after the reset was recorded, and after the old data was
