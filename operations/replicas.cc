@@ -151,6 +151,18 @@ bool HasRemovedThisNode(const Context& context, const cluster::Queue& queue) {
          std::ranges::count(members.rows(), self, &api::QueueMember::node) == 0;
 }
 
+// Returns whether the group may not have done yet what the catalog says about the node. A command
+// that is repeated after its timeout finds the catalog changed already.
+bool LagsBehindCatalog(const Context& context, const cluster::Queue& queue,
+                       const MemberList::Node& node) {
+  if (!queue.has_moved) return false;
+  const reports::Members members = MembersOf(context, queue);
+  if (!IsOfLeader(members)) return true;
+  const auto row = std::ranges::find(members.rows(), node.name, &api::QueueMember::node);
+  if (!absl::c_linear_search(queue.members, node.record.node)) return row != members.rows().end();
+  return row == members.rows().end() || row->membership() != "voter";
+}
+
 absl::Status AwaitMove(const Context& context, const cluster::Queue& queue, absl::Duration timeout,
                        absl::FunctionRef<bool(const Context&, const cluster::Queue&)> has_ended) {
   const base::Clock& clock = context.clock;
@@ -239,8 +251,11 @@ absl::Status ChangeMember(const Context& context, MemberChange change,
   }
   const std::vector<NodeId> members = Changed(queue->members, change, node.record.node);
   if (members.empty()) return LastOne(*queue);
-  if (members == queue->members) return absl::OkStatus();
-  WARREN_RETURN_IF_ERROR(context.broker.Submit(Placement(*queue, members)));
+  if (members != queue->members) {
+    WARREN_RETURN_IF_ERROR(context.broker.Submit(Placement(*queue, members)));
+  } else if (!LagsBehindCatalog(context, *queue, node)) {
+    return absl::OkStatus();
+  }
   return AwaitMembers(context, *queue, kMemberTimeout);
 }
 
@@ -256,8 +271,9 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
   for (const QueuePointer& queue : queues) {
     if (request.even_sizes_only() && queue->members.size() % 2 != 0) continue;
     std::vector<NodeId> members = Changed(queue->members, change, node.record.node);
-    if (members == queue->members) continue;
-    if (!members.empty()) steps.emplace_back(Placement(*queue, members));
+    const bool changes_catalog = members != queue->members;
+    if (!changes_catalog && !LagsBehindCatalog(context, *queue, node)) continue;
+    if (changes_catalog && !members.empty()) steps.emplace_back(Placement(*queue, members));
     changes.emplace_back(queue, std::move(members));
   }
   WARREN_RETURN_IF_ERROR(SubmitSteps(context, std::move(steps)));

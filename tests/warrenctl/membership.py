@@ -144,6 +144,8 @@ class MembershipTest(unittest.TestCase):
                 return self.a.rows("list_queues", "members") == [{"members": members}]
 
             await_that(has_changed, f"the catalog names {members}")
+        for words in (("grow", "b", "all"), ("shrink", "c"), ("delete_member", "only", "c")):
+            self.assertNotEqual(self.a.attempt(*words, "--timeout", "2").returncode, 0, f"{words} again")
         lost.kill()
         self.b.start()
         await_that(lambda: not self.members(self.a)["c"], "'c' is missed")
