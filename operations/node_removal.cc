@@ -39,7 +39,7 @@ absl::Status CheckOtherMembers(const Context& context, const MemberList::Node& n
     return absl::FailedPreconditionError(absl::StrCat(
         "possibly only ", node.name, " has the messages of queue '", queue.name, "' in vhost '",
         queue.vhost, "', because its other replicas are not complete (such queues: ",
-        dependent.size(), "). Start the node to keep them, or add --for-good"));
+        dependent.size(), "). Start all nodes that are down to keep them, or add --for-good"));
   }
   return absl::FailedPreconditionError(
       absl::StrCat("only ", node.name, " has the messages of ", lost,

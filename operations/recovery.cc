@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "cluster/catalog/pattern.h"
 #include "operations/recovery_plan.h"
+#include "operations/replicas.h"
 
 namespace warren::operations {
 namespace {
@@ -36,6 +37,12 @@ absl::Status RefuseRunning(const std::string& name) {
   return Refuse(absl::StrCat(name,
                              " is running; name only nodes that are down and permanently lost. If "
                              "it has lost its data and joined again, do not name it"));
+}
+
+// A learner may lack messages that the only voter has confirmed.
+bool HasRunningVoter(const Context& context, const cluster::Queue& queue) {
+  const auto members = ListMembers(context, queue.vhost, queue.name);
+  return members.ok() && members->front().membership() == "voter";
 }
 
 class Recovery {
@@ -307,7 +314,8 @@ std::set<GroupId> FindDependentOn(const Context& context, NodeId lost,
         continue;
       // One of two members is always stranded without the other.
       const std::vector<NodeId>& members = queue->second->members;
-      if (!row.member().is_stranded() || (members.size() == 2 && IsAmong(members, lost)))
+      if (!row.member().is_stranded() || (members.size() == 2 && IsAmong(members, lost) &&
+                                          HasRunningVoter(context, *queue->second)))
         dependent.erase(queue->first);
     }
   }
