@@ -351,6 +351,9 @@ void FlowGateway::SendBatch() {
   }
   batch_.bytes_behind = BytesBehind() - batch_bytes_ - unstored_bytes_;
   unstored_.push_back({batch_bytes_, urgent_batch_bytes_, unstored_bytes_, context_.shard->Now()});
+  unstored_.back().has_definitions = std::ranges::any_of(batch_.items, [](const auto& item) {
+    return std::holds_alternative<standby::Definitions>(item);
+  });
   unstored_bytes_ += std::exchange(batch_bytes_, 0);
   urgent_unstored_bytes_ += std::exchange(urgent_batch_bytes_, 0);
   reader_.send(std::exchange(batch_, {}));

@@ -86,6 +86,7 @@ class FlowGateway {
     size_t bytes_ahead = 0;
     base::MonotonicTime at{};
     std::optional<standby::Coverage> coverage{};  // Holds when the batch is stored.
+    bool has_definitions = false;
   };
   struct SwitchoverRequest {  // Waits for a complete cut.
     absl::Duration timeout;
@@ -134,6 +135,7 @@ class FlowGateway {
   void WatchPoll(uint64_t request);
   void CheckPoll();
   void EndPoll(bool knows_catalog);
+  absl::Duration PauseAfterDefinitions() const;
 
   // flow_gateway_copies.cc
   bool HasSameCopies() const;

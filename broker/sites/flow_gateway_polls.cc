@@ -12,6 +12,9 @@ constexpr absl::Duration kPauseWhileAwaited = absl::Milliseconds(5);
 constexpr absl::Duration kPauseWhileBusy = absl::Milliseconds(30);
 constexpr absl::Duration kPauseWhileIdle = absl::Milliseconds(60);
 constexpr absl::Duration kPauseOfBackup = absl::Milliseconds(200);
+// While definitions keep changing, about this many items of them wait at the standby.
+constexpr int kDefinitionsUnderWay = 4;
+constexpr absl::Duration kPauseMax = absl::Seconds(2);
 // How often an open poll looks for nodes that have failed, and whether the catalog has caught up.
 constexpr absl::Duration kWatchPollEvery = absl::Milliseconds(25);
 // Unless confirms wait for it.
@@ -132,11 +135,20 @@ void FlowGateway::CheckPoll() {
     EndPoll(/*knows_catalog=*/true);
 }
 
+// The standby compares all its definitions after each change that it gets, which takes long in a
+// large catalog. While it is behind, longer pauses put more changes into fewer items.
+absl::Duration FlowGateway::PauseAfterDefinitions() const {
+  const auto oldest = std::ranges::find(unstored_, true, &SentBatch::has_definitions);
+  if (oldest == unstored_.end()) return absl::ZeroDuration();
+  return std::min((context_.shard->Now() - oldest->at) / kDefinitionsUnderWay, kPauseMax);
+}
+
 void FlowGateway::EndPoll(bool knows_catalog) {
   const Polling poll = *std::exchange(poll_, {});
   // A description does not tell of queues that were deleted after the nodes had answered.
   if (!knows_catalog || must_describe_) sender_.CancelPoll();
   if (knows_catalog) catalog_known_at_ = context_.shard->Now();
+  const absl::Duration pause_min = steps_.empty() ? absl::ZeroDuration() : PauseAfterDefinitions();
   if (knows_catalog || has_sent_definitions_) SendDefinitions();
   sender_.EndPoll(poll.reports);
   if (sender_.targets_time() == poll.time) standby_cut_ = poll.standby_cut;
@@ -148,6 +160,7 @@ void FlowGateway::EndPoll(bool knows_catalog) {
   Pump();
   absl::Duration pause = rounds_without_items_ < 2 ? kPauseWhileBusy : kPauseWhileIdle;
   if (has_held_confirms_ || switchover_) pause = kPauseWhileAwaited;
+  if (is_for_standby()) pause = std::max(pause, pause_min);
   // A fast queue must not outrun its recent entries in each pause, or no round would be safe.
   const bool hurries = std::exchange(has_sent_snapshot_, false);
   context_.platform.after(is_for_standby() || hurries ? pause : kPauseOfBackup,
