@@ -177,8 +177,9 @@ absl::Status AwaitMove(const Context& context, const cluster::Queue& queue, absl
     if (has_ended(context, *now)) return absl::OkStatus();
     absl::SleepFor(kPlacementLookInterval);
   }
-  return absl::DeadlineExceededError(absl::StrCat(
-      "queue '", queue.name, "' is still being moved; quorum_status shows its members"));
+  return absl::DeadlineExceededError(
+      absl::StrCat("queue '", queue.name,
+                   "' is still being moved, or has no leader; quorum_status shows its members"));
 }
 
 }  // namespace
@@ -269,9 +270,9 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
   std::vector<std::pair<QueuePointer, std::vector<NodeId>>> changes;
   std::vector<cluster::Step> steps;
   for (const QueuePointer& queue : queues) {
-    if (request.even_sizes_only() && queue->members.size() % 2 != 0) continue;
     std::vector<NodeId> members = Changed(queue->members, change, node.record.node);
     const bool changes_catalog = members != queue->members;
+    if (changes_catalog && request.even_sizes_only() && queue->members.size() % 2 != 0) continue;
     if (!changes_catalog && !LagsBehindCatalog(context, *queue, node)) continue;
     if (changes_catalog && !members.empty()) steps.emplace_back(Placement(*queue, members));
     changes.emplace_back(queue, std::move(members));
