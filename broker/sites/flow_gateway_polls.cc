@@ -14,7 +14,7 @@ constexpr absl::Duration kPauseWhileIdle = absl::Milliseconds(60);
 constexpr absl::Duration kPauseOfBackup = absl::Milliseconds(200);
 // While definitions keep changing, about this many items of them wait at the standby.
 constexpr int kDefinitionsUnderWay = 4;
-constexpr absl::Duration kPauseMax = absl::Seconds(2);
+constexpr absl::Duration kPauseMax = absl::Seconds(1);  // The nodes miss their readers after 2 s.
 // How often an open poll looks for nodes that have failed, and whether the catalog has caught up.
 constexpr absl::Duration kWatchPollEvery = absl::Milliseconds(25);
 // Unless confirms wait for it.
