@@ -29,6 +29,7 @@ class Channel(asyncio.Protocol):
         self.on_confirm = None  # (last tag, whether it covers all before, whether accepted)
         self.on_delivery = None  # (tag, redelivered, body)
         self.on_batch = None
+        self.ended = asyncio.Event()
         self._transport = None
         self._rest = b""
         self._answer = None  # A future, while a command waits for its answer.
@@ -40,14 +41,14 @@ class Channel(asyncio.Protocol):
     # For users
 
     @classmethod
-    async def connect(cls, address, user, password, heartbeat=3, timeout=5):
+    async def connect(cls, address, user, password, heartbeat=3, timeout=5, vhost="/"):
         """Opens a connection to (host, port), and a channel."""
         loop = asyncio.get_running_loop()
         channel = None
         try:
             async with asyncio.timeout(timeout):
                 _, channel = await loop.create_connection(cls, *address)
-                await channel._open(user, password, heartbeat)
+                await channel._open(user, password, heartbeat, vhost)
         except (OSError, TimeoutError) as trouble:
             if channel is not None:
                 channel.close()
@@ -85,6 +86,9 @@ class Channel(asyncio.Protocol):
         name, _ = await self._exchange(frames, timeout, "basic.publish")
         if name != "basic.ack":
             raise Lost(f"basic.publish was answered by {name}")
+
+    def socket(self):
+        return self._transport.get_extra_info("socket")
 
     def write(self, data):
         if self._why is None:
@@ -141,7 +145,7 @@ class Channel(asyncio.Protocol):
 
     # Inside
 
-    async def _open(self, user, password, heartbeat):
+    async def _open(self, user, password, heartbeat, vhost):
         start = await self._exchange(wire.PROTOCOL_HEADER, 5, "the protocol header")
         if start[0] != "connection.start":
             raise Lost(f"the server began with {start[0]}")
@@ -155,7 +159,7 @@ class Channel(asyncio.Protocol):
         }, "connection.tune", number=0)
         self.write(wire.method_frame(0, "connection.tune-ok", {
             "channel-max": tune["channel-max"], "frame-max": tune["frame-max"], "heartbeat": heartbeat}))
-        await self.ask("connection.open", {"virtual-host": "/"}, "connection.open-ok", number=0)
+        await self.ask("connection.open", {"virtual-host": vhost}, "connection.open-ok", number=0)
         await self.ask("channel.open", {}, "channel.open-ok")
 
     async def _exchange(self, data, timeout, what):
@@ -212,6 +216,7 @@ class Channel(asyncio.Protocol):
         if self._why is not None:
             return
         self._why = why
+        self.ended.set()
         if self._answer is not None and not self._answer.done():
             self._answer.set_exception(Lost(why))
         if self._transport is not None:

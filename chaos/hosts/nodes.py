@@ -23,7 +23,7 @@ from tests.harness import certificates, http_client
 from tests.harness.amqp.client import Client
 from tests.harness.amqp.player import Server
 
-_USER, _PASSWORD = "chaos", "chaos-password"
+ADMINISTRATOR, PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
 _DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
 _COMMANDS_AT_ONCE = 5
@@ -93,8 +93,8 @@ class Node(Member):
             "warren.cluster.listener": f"{self.address}:25672",
             "warren.cluster.address": f"{network.peer_address(number)}:25672",
             "warren.cluster.secret": "chaos-secret-of-the-nodes",
-            "default_user": _USER,
-            "default_pass": _PASSWORD,
+            "default_user": ADMINISTRATOR,
+            "default_pass": PASSWORD,
             "disk_free_limit.absolute": "1MB",
             "log.console.formatter": "json",
             **(certificates.issue(folder, self.name, key=certificates.RSA).settings("warren.cluster")
@@ -107,7 +107,7 @@ class Node(Member):
 
     @property
     def server(self):
-        return Server((self.address, 5672), _USER, _PASSWORD, seconds=5)
+        return Server((self.address, 5672), ADMINISTRATOR, PASSWORD, seconds=5)
 
     def client(self):
         return Client(self.server)
@@ -278,7 +278,7 @@ class Node(Member):
         """Returns whether the node is ready for clients, according to its health check."""
         return self._has_health("/health/ready", 5 if self._machine.is_slow else 0.3)
 
-    def api(self, method, path, body=None, login=(_USER, _PASSWORD)):
+    def api(self, method, path, body=None, login=(ADMINISTRATOR, PASSWORD)):
         """Sends a request to the management API, and returns the http_client.Answer."""
         return http_client.request(15672, "/api" + path, method, body, login=login, host=self.address)
 

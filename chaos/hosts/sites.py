@@ -29,9 +29,10 @@ async def await_that(holds, what, within=60, every=0.05):
 
 
 class Site(Cluster):
-    def __init__(self, folder, network, programs, first):
-        super().__init__(folder, network, NODES, programs, {}, Machine(), first)
+    def __init__(self, folder, network, programs, first, settings):
+        super().__init__(folder, network, NODES, programs, settings, Machine(), first)
         self.hosts = [node.number for node in self.nodes]
+        self.patience = 60  # Seconds that a command, a start or a copy may take.
 
     def status(self):
         """Returns {} if the first node does not answer."""
@@ -39,7 +40,7 @@ class Site(Cluster):
 
     async def ctl(self, *words):
         """Returns the parsed output of a command that must succeed."""
-        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=60)
+        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=self.patience)
         if done.returncode != 0:
             raise Failed(f"{self[0].name}: warrenctl {' '.join(map(str, words))}: {done.stderr}")
         return json.loads(done.stdout or "{}")
@@ -54,15 +55,15 @@ class Site(Cluster):
 
     async def await_serving(self):
         for node in self.nodes:
-            await await_that(node.serves, f"{node.name} serves clients")
+            await await_that(node.serves, f"{node.name} serves clients", self.patience)
 
 
 class Pair:
     """The sites `active` and `standby`, which exchange these names at each promotion."""
 
-    def __init__(self, folder, network, programs):
+    def __init__(self, folder, network, programs, settings=None):
         self.folder, self.network = pathlib.Path(folder), network
-        self.active, self.standby = (Site(folder, network, programs, first) for first in (0, NODES))
+        self.active, self.standby = (Site(folder, network, programs, first, settings or {}) for first in (0, NODES))
         self.nodes = self.active.nodes + self.standby.nodes
         self.links = network.between(self.active.hosts, self.standby.hosts)
 
@@ -87,7 +88,7 @@ class Pair:
             return (status.get("is_healthy") and status.get("last_cut_us", 0) > since
                     and self.active.status().get("runs_alone") is False)
 
-        await await_that(is_current, lambda: f"the standby follows: {self.standby.status()}", every=0.2)
+        await await_that(is_current, lambda: f"the standby follows: {self.standby.status()}", self.standby.patience, 0.2)
 
     async def promote(self, *words):
         """Runs `warrenctl standby` with these words on the standby, and returns its report."""
@@ -99,7 +100,8 @@ class Pair:
         """Returns the copies that the standby has set aside to the active site, and counts their messages."""
         await self.await_copy()
         await await_that(lambda: all("messages" in copy for copy in self.standby.status().get("set_aside", [{}])),
-                         lambda: f"the standby has compared its old copies: {self.standby.status()}", every=0.2)
+                         lambda: f"the standby has compared its old copies: {self.standby.status()}",
+                         self.standby.patience, 0.2)
         returned = await self.standby.ctl("standby", "return", "--all")
         return sum(int(copy["messages"]) for copy in returned)
 

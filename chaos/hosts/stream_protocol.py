@@ -71,6 +71,7 @@ class Connection:
     def __init__(self, reader, writer, heartbeat):
         self.on_confirm = None  # (publishing ids)
         self.on_chunk = None  # (first offset, bodies); see read_chunk().
+        self.ended = asyncio.Event()
         self._writer, self._heartbeat = writer, heartbeat
         self._answers = asyncio.Queue()  # Responses and Tune; None after the end.
         self._why = None  # Why the connection is of no more use.
@@ -79,7 +80,7 @@ class Connection:
         self._reading = asyncio.create_task(self._read(reader))
 
     @classmethod
-    async def connect(cls, address, user, password, heartbeat=3, timeout=5):
+    async def connect(cls, address, user, password, heartbeat=3, timeout=5, vhost="/"):
         """Opens a connection to (host, port)."""
         try:
             async with asyncio.timeout(timeout):
@@ -87,7 +88,7 @@ class Connection:
         except (OSError, TimeoutError) as trouble:
             raise Lost(f"no connection: {trouble or 'no answer in time'}") from None
         try:
-            await connection._open(f"\0{user}\0{password}".encode(), timeout)
+            await connection._open(f"\0{user}\0{password}".encode(), timeout, vhost)
         except BaseException:
             connection.close()
             raise
@@ -97,6 +98,9 @@ class Connection:
         """Raises Lost if the connection is of no more use."""
         if self._why is not None:
             raise Lost(self._why)
+
+    def socket(self):
+        return self._writer.get_extra_info("socket")
 
     async def finish(self):
         self.close()
@@ -139,12 +143,12 @@ class Connection:
     async def subscribe(self, stream, offset):
         await self._ask(_SUBSCRIBE, b"\0" + _string(stream) + struct.pack(">HQH", _AT_OFFSET, offset, _CREDITS))
 
-    async def _open(self, login, timeout):
+    async def _open(self, login, timeout, vhost):
         await self._ask(_PEER_PROPERTIES, _map({"product": "warren-chaos"}), timeout)
         await self._ask(_SASL_HANDSHAKE, b"", timeout)
         await self._ask(_SASL_AUTHENTICATE, _string("PLAIN") + _SIZE.pack(len(login)) + login, timeout)
         self._send(_TUNE, (await self._answer(timeout))[:4] + _SIZE.pack(self._heartbeat))
-        await self._ask(_OPEN, _string("/"), timeout)
+        await self._ask(_OPEN, _string(vhost), timeout)
         if self._heartbeat:
             self._beat()
 
@@ -207,6 +211,7 @@ class Connection:
     def _end(self, why):
         if self._why is None:
             self._why = why
+            self.ended.set()
             self._answers.put_nowait(None)
             self._writer.transport.abort()
             self._reading.cancel()
