@@ -29,6 +29,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME chaos.conditions
     COMMAND Python3::Interpreter -m chaos.hosts.conditions_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME chaos.size
+    COMMAND Python3::Interpreter -m chaos.hosts.size_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.streams
     COMMAND Python3::Interpreter -m chaos.hosts.streams_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

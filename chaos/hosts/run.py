@@ -7,6 +7,7 @@
   warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
   warren-chaos run standby             promotions and losses of data at two sites, for 10 minutes
   warren-chaos run tenants             a hostile vhost must not harm the others, for 10 minutes
+  warren-chaos run production-size     lists, restarts, a restore and a switchover with 5,000 queues
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 
@@ -28,7 +29,7 @@ import time
 import types
 
 from chaos.hosts import mirroring, network, nodes, plugins, scenario, selection, subjects, trial
-from chaos.hosts.options import seconds
+from chaos.hosts.options import Share, seconds
 from chaos.hosts.reports import comparison, junit, page, text
 from chaos.hosts.stage import Failed, NotStarted, Outcome
 from tests.harness import rabbitmq
@@ -46,6 +47,13 @@ def _duration(text):
         raise argparse.ArgumentTypeError(str(mistake)) from None
 
 
+def _share(text):
+    try:
+        return Share(1, "").read(float(text))
+    except ValueError as mistake:
+        raise argparse.ArgumentTypeError(str(mistake)) from None
+
+
 def parse(arguments):
     parser = argparse.ArgumentParser(prog="warren-chaos", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -57,6 +65,8 @@ def parse(arguments):
     run.add_argument("--nodes", type=int, metavar="N", help="size of the cluster, instead of the scenario's")
     run.add_argument("--for", type=_duration, metavar="TIME", dest="lasts",
                      help="time with faults of each scenario, such as 10m, instead of the scenario's")
+    run.add_argument("--scale", type=_share, default=1, metavar="SHARE",
+                     help="multiplies all sizes of production-size by this number from 0 to 1; default: 1")
     run.add_argument("--seed", type=int, metavar="N",
                      help="repeats the choices of a run: order and targets of faults; default: a new one")
     run.add_argument("--repeat", type=int, default=1, metavar="TIMES", help="run each scenario so often")
@@ -122,10 +132,10 @@ def show_one(name):
 # ---- run
 
 
-def run_case(case, programs, lasts=None):
+def run_case(case, programs, *arguments):
     began, trouble, outcome, started = time.time(), None, Outcome(), True
     try:
-        outcome = case.play(programs, lasts) if lasts else case.play(programs)
+        outcome = case.play(programs, *arguments)
     except Failed as failure:
         trouble, started = str(failure), not isinstance(failure, NotStarted)
     return {"scenario": case.name, "title": case.title, "about": "",
@@ -237,8 +247,12 @@ def _durations(options, chosen):
 def _play(each, options, lasts):
     """Yields the report of a case, or those of a scenario with each broker."""
     if isinstance(each, selection.Case):
-        length = f" --for {lasts:.0f}s" if lasts else ""
-        yield run_case(each, options.bin, lasts) | {"command": f"warren-chaos run {each.name}{length}"}
+        arguments, words = [], ""
+        if lasts:
+            arguments, words = [lasts], f" --for {lasts:.0f}s"
+        elif each.has_scale:
+            arguments, words = [options.scale], f" --scale {options.scale:g}"
+        yield run_case(each, options.bin, *arguments) | {"command": f"warren-chaos run {each.name}{words}"}
         return
     seed = random.randrange(1 << 32) if options.seed is None else options.seed
     brokers = ["warren", *([options.against] if options.against else [])]

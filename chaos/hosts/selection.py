@@ -24,6 +24,11 @@ class Case:
         """The default length in seconds, if play() takes a length; otherwise None."""
         return getattr(self.play, "lasts", None)
 
+    @property
+    def has_scale(self):
+        """Whether play() takes a share of its full size."""
+        return getattr(self.play, "has_scale", False)
+
 
 def case(name):
     if name in planted.ALL:
