@@ -181,6 +181,9 @@ class Node(Member):
     def runs(self):
         return self._process is not None and self._process.poll() is None
 
+    def is_awake(self):
+        return self.runs() and not self._is_frozen
+
     def kill(self):
         """Ends the process at once. Data that was written but not synced remains; see lose_unsynced()."""
         self._process.kill()
@@ -315,12 +318,14 @@ class Node(Member):
         """Starts the node with the programs of another folder from now on."""
         self._programs = pathlib.Path(programs).resolve()
 
+    def command(self, *words):
+        """Returns the command line for warrenctl with output in JSON."""
+        return [*self._prefix, self._programs / "warrenctl", "-n", self._data, "--formatter", "json", *map(str, words)]
+
     def attempt(self, *words, timeout=20):
-        """Runs warrenctl with output in JSON. Returns the ended process."""
-        return subprocess.run(
-            [*self._prefix, self._programs / "warrenctl", "-n", self._data, "--timeout",
-             str(timeout), "--formatter", "json", *words],
-            capture_output=True, text=True, timeout=timeout + 10, check=False)
+        """Runs warrenctl. Returns the ended process."""
+        return subprocess.run(self.command("--timeout", timeout, *words), capture_output=True, text=True,
+                              timeout=timeout + 10, check=False)
 
     def ctl(self, *words, timeout=20):
         """Runs warrenctl. Returns its parsed JSON output, {} if there is none; None if the command fails."""

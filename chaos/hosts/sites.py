@@ -29,8 +29,8 @@ async def await_that(holds, what, within=60, every=0.05):
 
 
 class Site(Cluster):
-    def __init__(self, folder, network, programs, first, settings):
-        super().__init__(folder, network, NODES, programs, settings, Machine(), first)
+    def __init__(self, folder, network, programs, first, settings, count, machine):
+        super().__init__(folder, network, count, programs, settings, machine, first)
         self.hosts = [node.number for node in self.nodes]
         self.patience = 60  # Seconds that a command, a start or a copy may take.
 
@@ -47,7 +47,7 @@ class Site(Cluster):
 
     async def restart(self, meanwhile):
         """Kills all nodes, calls meanwhile(node) for each, and starts them."""
-        await asyncio.to_thread(self.kill, range(NODES))
+        await asyncio.to_thread(self.kill, range(len(self)))
         for node in self.nodes:
             await asyncio.to_thread(meanwhile, node)
         self.start()
@@ -61,9 +61,10 @@ class Site(Cluster):
 class Pair:
     """The sites `active` and `standby`, which exchange these names at each promotion."""
 
-    def __init__(self, folder, network, programs, settings=None):
+    def __init__(self, folder, network, programs, settings=None, sizes=(NODES, NODES), machine=Machine()):
         self.folder, self.network = pathlib.Path(folder), network
-        self.active, self.standby = (Site(folder, network, programs, first, settings or {}) for first in (0, NODES))
+        self.active, self.standby = (Site(folder, network, programs, first, settings or {}, count, machine)
+                                     for first, count in zip((0, sizes[0]), sizes))
         self.nodes = self.active.nodes + self.standby.nodes
         self.links = network.between(self.active.hosts, self.standby.hosts)
 

@@ -35,13 +35,13 @@ class _Client(Worker):
                                                         server.password)
 
 
-class _Publisher(_Client):
+class Publisher(_Client):
     """The publishing id of a message is its number in the ledger + 1."""
 
-    def __init__(self, site, number, stream, rate):
+    def __init__(self, site, number, stream, rate, name=None):
         super().__init__(site.nodes, number)
         self._ledger, self._stream, self._rate, self._window = site.ledger, stream, rate, site.options.window
-        self._source = site.ledger.open_stream(stream, f"publisher {number}")
+        self._source = site.ledger.open_stream(stream, name or f"publisher {number}")
         self.route = self._source.route
         self._waiting = {}  # Publishing id -> (body, when it was last sent), for unconfirmed messages.
         self._confirmed = collections.deque(maxlen=_REPEATED)  # (publishing id, body)
@@ -113,6 +113,6 @@ async def prepare(site):
         await site.declare(stream, {"x-queue-type": wire.Value("S", "stream")})
         site.streams.add(stream)
         log = StreamLog(site.ledger, stream)
-        publishers += [_Publisher(site, number + each, stream, rate) for each in range(options.publishers)]
+        publishers += [Publisher(site, number + each, stream, rate) for each in range(options.publishers)]
         readers += [_Reader(node, log, is_late) for node in site.nodes for is_late in (False, True)]
     return publishers, readers
