@@ -4,7 +4,7 @@
 # on two cores, not counting its calls of `prepare`; split it otherwise.
 
 slow_stages=(upgrades asan-nodes tsan asan deploy kubernetes release gcc fuzz rabbitmq-links rabbitmq-answers
-  planted simulations cases smoke diagnosis production-size clients ui headers tidy-1 tidy-2 tidy-3 tidy-4)
+  planted simulations cases smoke diagnosis everything production-size clients ui headers tidy-1 tidy-2 tidy-3 tidy-4)
 record=.ci/passed.txt # For each stage that has passed, a line: name, time, commit, seconds.
 stage_seconds_max=1800
 
@@ -93,6 +93,10 @@ slow_smoke() {
 }
 
 slow_diagnosis() { prepare_nodes && stage "diagnosis of planted incidents" noting_skips ./dev chaos run diagnosis; }
+
+slow_everything() {
+  prepare_nodes && stage "all features, faults and commands" noting_skips ./dev chaos run everything --for 20m --shorten-for 3m
+}
 
 slow_production-size() {
   prepare_nodes && stage "lists and procedures at the size of production" noting_skips ./dev chaos run production-size

@@ -29,6 +29,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME chaos.conditions
     COMMAND Python3::Interpreter -m chaos.hosts.conditions_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME chaos.everything
+    COMMAND Python3::Interpreter -m chaos.hosts.everything_test $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.size
     COMMAND Python3::Interpreter -m chaos.hosts.size_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

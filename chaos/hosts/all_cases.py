@@ -3,6 +3,7 @@
 from chaos.hosts import (cases, catch_up_cases, clock_cases, formation_cases, healing_cases, hostile_cases,
                          recovery_cases, request_cases, slow_cases, standby_case, tenant_cases)
 from chaos.hosts.diagnosis import cases as diagnosis_cases
+from chaos.hosts.everything.case import everything
 from chaos.hosts.size.case import production_size
 from chaos.hosts.tenants.case import tenants
 
@@ -15,7 +16,7 @@ _MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_case
             request_cases, hostile_cases, tenant_cases)
 _GENERAL = {name: play for module in _MODULES for name, play in _of(module).items()}
 ALL = _GENERAL | _of(diagnosis_cases) | {"standby": standby_case.standby, "tenants": tenants,
-                                         "production-size": production_size}
+                                         "production-size": production_size, "everything": everything}
 
 SUITES = {
     "cases": list(_GENERAL),

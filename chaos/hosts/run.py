@@ -7,6 +7,7 @@
   warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
   warren-chaos run standby             promotions and losses of data at two sites, for 10 minutes
   warren-chaos run tenants             a hostile vhost must not harm the others, for 10 minutes
+  warren-chaos run everything          all features, faults and commands together, for 25 minutes
   warren-chaos run production-size     lists, restarts, a restore and a switchover with 5,000 queues
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
@@ -69,6 +70,8 @@ def parse(arguments):
                      help="multiplies all sizes of production-size by this number from 0 to 1; default: 1")
     run.add_argument("--seed", type=int, metavar="N",
                      help="repeats the choices of a run: order and targets of faults; default: a new one")
+    run.add_argument("--shorten-for", type=_duration, default=600, metavar="TIME",
+                     help="after a failure of `everything`, try for this time to repeat it with fewer steps; default: 10m")
     run.add_argument("--repeat", type=int, default=1, metavar="TIMES", help="run each scenario so often")
     run.add_argument("--report", metavar="FOLDER",
                      help="write index.html, report.json, junit.xml and the logs of failed scenarios there")
@@ -246,15 +249,17 @@ def _durations(options, chosen):
 
 def _play(each, options, lasts):
     """Yields the report of a case, or those of a scenario with each broker."""
+    seed = random.randrange(1 << 32) if options.seed is None else options.seed
     if isinstance(each, selection.Case):
         arguments, words = [], ""
-        if lasts:
+        if each.has_seed:
+            arguments, words = [lasts, seed, options], f" --for {lasts:.0f}s --seed {seed}" if lasts else ""
+        elif lasts:
             arguments, words = [lasts], f" --for {lasts:.0f}s"
         elif each.has_scale:
             arguments, words = [options.scale], f" --scale {options.scale:g}"
         yield run_case(each, options.bin, *arguments) | {"command": f"warren-chaos run {each.name}{words}"}
         return
-    seed = random.randrange(1 << 32) if options.seed is None else options.seed
     brokers = ["warren", *([options.against] if options.against else [])]
     supported = _supported(each, brokers, options)
     for broker in brokers if supported else ():

@@ -4,6 +4,8 @@ import dataclasses
 import pathlib
 
 from chaos.hosts import all_cases, planted, scenario
+from chaos.hosts.everything import plan
+from chaos.hosts.everything.case import replay
 from chaos.hosts.options import near
 
 
@@ -28,6 +30,11 @@ class Case:
     def has_scale(self):
         """Whether play() takes a share of its full size."""
         return getattr(self.play, "has_scale", False)
+
+    @property
+    def has_seed(self):
+        """Whether play() takes a length, a seed and the options of the command line."""
+        return getattr(self.play, "has_seed", False)
 
 
 def case(name):
@@ -59,6 +66,8 @@ def select(name):
     if name.endswith(".toml") or pathlib.Path(name).is_file():
         if not pathlib.Path(name).is_file():
             raise Unknown(f"there is no file {name}")
+        if steps := plan.read(name):
+            return [Case(name, replay(*steps), "Steps of `everything`")]
         return scenario.read(name)
     if name in all_cases.ALL or name in planted.ALL:
         return [case(name)]

@@ -1,0 +1,217 @@
+"""Clients that behave like applications: they reconnect at once, to any node of both sites, and declare at each start."""
+
+import asyncio
+import contextlib
+import random
+import time
+import types
+
+from chaos.hosts import amqp, clients, stream_protocol
+from chaos.hosts.everything.flows import DEAD_LETTER_QUEUES, EXCHANGE, FEDERATED_EXCHANGE, FLOWS, QUORUM
+from chaos.hosts.everything.installation import VHOST
+from chaos.hosts.ledger import Reception
+from chaos.hosts.loads import streams
+from tests.harness.amqp import wire
+
+_RATE = 5  # Messages per second of each publisher.
+_PREFETCH = 10
+_REJECTS_ONE_IN = 5
+_STOMP_PORT = 61613
+
+
+async def connect(server, vhost=VHOST):
+    return await amqp.Channel.connect(server.address, server.user, server.password, vhost=vhost)
+
+
+async def _declare_exchange(channel, name):
+    await channel.ask("exchange.declare", {"exchange": name, "type": "topic", "durable": True}, "exchange.declare-ok")
+
+
+async def declare(channel, flow):
+    """Declares the flow's queues, and binds its own."""
+    exchange = FEDERATED_EXCHANGE if flow.link == "in" else EXCHANGE
+    await _declare_exchange(channel, exchange)
+    for queue, arguments in ((flow.rejects_to, DEAD_LETTER_QUEUES.get(flow.rejects_to)), (flow.queue, flow.arguments)):
+        if arguments is not None:
+            await channel.ask("queue.declare", {"queue": queue, "durable": True, "arguments": arguments},
+                              "queue.declare-ok")
+    await channel.ask("queue.bind", {"queue": flow.queue, "exchange": exchange, "routing-key": f"*.{flow.queue}.#"},
+                      "queue.bind-ok")
+
+
+class _Publisher(clients.Publisher):
+    """Knows only its exchange and its routing key."""
+
+    def __init__(self, nodes, number, ledger, flow):
+        self._exchange, self._vhost = (FEDERATED_EXCHANGE, "/") if flow.link == "in" else (EXCHANGE, VHOST)
+        super().__init__(nodes, number, ledger, f"shop.{flow.queue}.new", _RATE, goes_to=flow.queue,
+                         exchange=self._exchange)
+        self.name = flow.queue
+
+    async def connect(self, server):
+        return await connect(server, self._vhost)
+
+    async def work(self, channel):
+        await _declare_exchange(channel, self._exchange)
+        await super().work(channel)
+
+
+class _StreamPublisher(streams.Publisher):
+    def __init__(self, nodes, number, ledger, flow):
+        site = types.SimpleNamespace(nodes=nodes, ledger=ledger, options=types.SimpleNamespace(window=100))
+        super().__init__(site, number, flow.queue, _RATE, name=flow.queue)
+
+    async def connect(self, server):
+        return await _connect_to_streams(server)
+
+
+async def _connect_to_streams(server):
+    return await stream_protocol.Connection.connect((server.address[0], stream_protocol.PORT), server.user,
+                                                    server.password, vhost=VHOST)
+
+
+class _StompConnection:
+    def __init__(self, reader, writer):
+        self._reader, self._writer = reader, writer
+
+    async def exchange(self, head, body, answer):
+        try:
+            async with asyncio.timeout(5):
+                self._writer.write(f"{head}\ncontent-length:{len(body)}\n\n".encode() + body + b"\0")
+                frame = await self._reader.readuntil(b"\0")
+        except (OSError, TimeoutError, asyncio.IncompleteReadError) as trouble:
+            raise amqp.Lost(repr(trouble)) from None
+        if not frame.lstrip().startswith(answer):
+            raise amqp.Lost(repr(frame))
+
+    async def finish(self):
+        self.close()
+
+    def close(self):
+        self._writer.transport.abort()
+
+
+class _StompPublisher(clients.Worker):
+    def __init__(self, nodes, number, ledger, flow):
+        super().__init__(nodes, number)
+        self._ledger, self._queue, self._server = ledger, flow.queue, None
+
+    async def connect(self, server):
+        self._server = server
+        try:
+            return _StompConnection(*await asyncio.wait_for(asyncio.open_connection(server.address[0], _STOMP_PORT), 5))
+        except (OSError, TimeoutError) as trouble:
+            raise amqp.Lost(repr(trouble)) from None
+
+    async def work(self, channel):
+        await channel.exchange(f"CONNECT\naccept-version:1.2\nhost:{VHOST}\nlogin:{self._server.user}\n"
+                               f"passcode:{self._server.password}", b"", b"CONNECTED")
+        stream = self._ledger.open_stream(self._queue, self._queue)
+        while not self.stops:
+            await self.await_resume()
+            await channel.exchange(f"SEND\ndestination:/exchange/{EXCHANGE}/shop.{self._queue}.new\npersistent:true\n"
+                                   "receipt:1", self._ledger.publish(stream), b"RECEIPT")
+            self._ledger.confirm(stream, len(stream.marks) - 1, True, 0)
+            await asyncio.sleep(1 / _RATE)
+
+
+class _Consumer(clients.Worker):
+    """Restarts now and then, as in a deployment. While it pauses, it only declares."""
+
+    def __init__(self, nodes, number, ledger, flow, rejected):
+        super().__init__(nodes, number)
+        self._ledger, self._flow, self._rejected = ledger, flow, rejected
+        self.pauses = not flow.consumers
+
+    async def connect(self, server):
+        return await connect(server, "/" if self._flow.link == "out" else VHOST)
+
+    async def work(self, channel):
+        flow, consumes = self._flow, not self.pauses
+        await declare(channel, flow)
+        reception = Reception(self._ledger, flow.queue, _PREFETCH, is_exact=not flow.link and not flow.rejects_to)
+
+        def take(tag, redelivered, body):
+            if flow.rejects_to and hash(body) % _REJECTS_ONE_IN == 0 and body not in self._rejected:
+                self._rejected.add(body)
+                channel.write(wire.method_frame(1, "basic.reject", {"delivery-tag": tag, "requeue": False}))
+            else:
+                reception.take(tag, redelivered, body)
+                channel.acknowledge(tag, multiple=False)
+
+        if consumes:
+            channel.on_delivery = take
+            await channel.ask("basic.qos", {"prefetch-count": _PREFETCH}, "basic.qos-ok")
+            await channel.ask("basic.consume", {"queue": flow.queue}, "basic.consume-ok")
+        # A backlog is read through one connection, so that each repeated message is a second copy.
+        restarts_at = time.monotonic() + (random.uniform(2, 20) if flow.consumers or not consumes else float("inf"))
+        while not self.stops and self.pauses != consumes and time.monotonic() < restarts_at:
+            await asyncio.sleep(0.1)
+            channel.check()
+
+
+class Applications:
+    """Thread safety: the event loop."""
+
+    def __init__(self, installation, ledger):
+        self._installation, self._ledger = installation, ledger
+        self._publishers, self._late, self._tasks = [], [], []
+
+    async def start(self):
+        sites, remote = self._installation.pair.nodes, self._installation.remote.nodes
+        with contextlib.closing(await connect(sites[0].server)) as channel:
+            await channel.ask("queue.declare", {"queue": "moving", "durable": True, "arguments": QUORUM},
+                              "queue.declare-ok")
+            for flow in FLOWS.values():
+                await declare(channel, flow)
+        consumers, rejected = [], set()
+        for number, flow in enumerate(FLOWS.values()):
+            kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher}[flow.protocol]
+            self._publishers.append(kind(remote if flow.link == "in" else sites, number, self._ledger, flow))
+            for each in range(max(flow.consumers, 1)):
+                consumers.append(_Consumer(remote if flow.link == "out" else sites, number + each + 1, self._ledger,
+                                           flow, rejected))
+            if not flow.consumers and flow.protocol != "stream":
+                self._late.append(consumers[-1])
+        self.pause_publishers(True)
+        self._tasks = [asyncio.create_task(worker.run()) for worker in self._publishers + consumers]
+
+    async def stop(self):
+        for task in self._tasks:
+            task.cancel()
+        for result in await asyncio.gather(*self._tasks, return_exceptions=True):
+            if isinstance(result, Exception):
+                raise result
+
+    def pause_publishers(self, pauses):
+        for publisher in self._publishers:
+            publisher.pauses = pauses
+
+    def read_backlogs(self, reads):
+        for consumer in self._late:
+            consumer.pauses = not reads
+
+    async def read_stream(self):
+        """Receives the stream from its beginning, until it is silent for a second."""
+        ledger, chunks = self._ledger, asyncio.Queue()
+        with contextlib.suppress(amqp.Lost, TimeoutError), contextlib.closing(
+                await _connect_to_streams(random.choice(self._installation.active.nodes).server)) as connection:
+            connection.on_chunk = lambda _, bodies: chunks.put_nowait(bodies or [b"a damaged chunk"])
+            await connection.subscribe("events", 0)
+            while True:
+                for body in await asyncio.wait_for(chunks.get(), 1):
+                    if (found := ledger.find("events", body)) and not found[0].received_at[found[1]]:
+                        ledger.receive(*found[:2], ledger.now())
+
+
+async def read_all(node, queue):
+    """Returns the bodies of all messages of a queue that has no other clients, and leaves them in it."""
+    with contextlib.closing(await connect(node.server)) as channel:
+        count = (await channel.ask("queue.declare", {"queue": queue, "passive": True}, "queue.declare-ok"))["message-count"]
+        bodies = []
+        channel.on_delivery = lambda _tag, _redelivered, body: bodies.append(body)
+        await channel.ask("basic.consume", {"queue": queue}, "basic.consume-ok")
+        while len(bodies) < count:
+            await asyncio.sleep(0.05)
+            channel.check()
+        return bodies

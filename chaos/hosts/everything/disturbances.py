@@ -1,0 +1,300 @@
+"""The faults of faults/ at either site, and the runbooks of the operator."""
+
+import contextlib
+import time
+import types
+
+from chaos.hosts import amqp, plugins
+from chaos.hosts.everything import applications, flows
+from chaos.hosts.everything.installation import VHOST, SiteNetwork, ask
+from chaos.hosts.everything.operator import action
+from chaos.hosts.nemesis import Injection
+from chaos.hosts.nodes import Node
+from chaos.hosts.record import Fault, Record
+
+_LONG_FAULT = 75  # Seconds; longer than `doctor` may need.
+_WHOLE_NODE = ("processes", "disks", "roles")
+
+# ---- Faults
+
+
+class _FaultyCluster:
+    def __init__(self, site, installation):
+        self._site, self.network = site, SiteNetwork(installation.network, site.hosts)
+
+    def __getattr__(self, name):
+        return getattr(self._site, name)
+
+    def __getitem__(self, number):
+        return self._site[number]
+
+    def __len__(self):
+        return len(self._site)
+
+
+def _duration(random):
+    return _LONG_FAULT if random.random() < 0.015 else random.uniform(1, 8)
+
+
+def _inject(operator, kind, site, **given):
+    module = plugins.find("faults")[kind]
+    options = {name.replace("-", "_"): option.default for name, option in module.OPTIONS.items()}
+    entry = Fault(kind, 0, 0)
+    injection = Injection(_FaultyCluster(site, operator.installation), types.SimpleNamespace(**options | given), entry,
+                          Record(), None, operator.random)
+    with contextlib.closing(module.inject(injection)) as steps:
+        for number, seconds in enumerate(steps):
+            if number == 0:
+                operator.note(f"{entry.text} for {given.get('lasts', 0):.1f} s")
+            operator.sleep(seconds)
+
+
+def _fault(kind, *lanes, **choices):
+    """Each of the `choices` has the values of an option."""
+    @action("fault", name=kind, lanes=lanes, lasts=5)
+    def play(operator):
+        random = operator.random
+        site = operator.installation.active if random.random() < 0.7 else operator.installation.standby
+        _inject(operator, kind, site, lasts=_duration(random),
+                **{name: random.choice(values) for name, values in choices.items()})
+
+
+_fault("partition", shape=("one", "one", "all", "partial", "mute", "deaf", "bridge"))
+_fault("flapping")
+_fault("delay", delay=(0.05, 0.3, 2))
+_fault("loss")
+_fault("reset")
+_fault("kill", "processes", nodes=(1, 1, 2, 0))
+_fault("pause", "processes", nodes=(1, 1, 0))
+_fault("descriptors", "processes")
+_fault("power-loss", "processes", nodes=(1, 2, 0))
+_fault("failed-sync", "processes", "disks")
+_fault("full-disk", "disks")
+_fault("slow-disk", "disks", nodes=(1, 0))
+_fault("hung-disk", "disks")
+_fault("clock", "clocks", nodes=(1, 0))
+
+
+@contextlib.contextmanager
+def _blocked(operator, links):
+    operator.installation.network.block(links)
+    try:
+        yield
+    finally:
+        operator.installation.network.unblock(links)
+
+
+@action("fault", lasts=5)
+def site_link(operator):
+    with _blocked(operator, operator.installation.pair.links):
+        operator.sleep(_duration(operator.random))
+
+
+@action("fault", lanes=("processes",), lasts=3)
+def third_cluster_fails(operator):
+    operator.installation.remote[0].kill()
+    operator.pause()
+    operator.installation.remote[0].start()
+
+
+# ---- Procedures that lose nothing
+
+
+@action("procedure", "prepare_to_stop", "stop", "revive", lanes=("processes",), lasts=12)
+def rolling_restart(operator):
+    for node in operator.site().nodes:
+        operator.run("prepare_to_stop", node=node)
+        operator.run("stop", node=node)
+        node.stop()
+        node.start()
+        operator.attempt(node, ("await_startup",))
+        operator.undo("revive", node=node)
+
+
+@action("procedure", "standby", lanes=("roles",), lasts=4)
+def switchover(operator):
+    operator.run("standby", "switchover", node=operator.node("standby"))
+    operator.installation.statuses()
+
+
+@action("procedure", "backup", "restore", "delete_queue", lasts=4)
+def restore_drill(operator):
+    """A backup that is verified must have the messages that were confirmed before it began."""
+    folder, name, history = operator.installation.folder / operator.unique(), operator.unique(), operator.history
+    began = time.time()
+    if operator.site() is not operator.installation.active or not operator.run("backup", folder):
+        return
+    if operator.attempt(operator.node(), ("verify_backup", folder)) is None:
+        history.problems["false_status"].append(f"`backup` has succeeded, but `verify_backup` fails for {folder.name}")
+        return
+    restore = ("restore", folder, "--queue", "archive", "--as", name)
+    if not operator.run(*restore):
+        operator.insist(*restore, unless=lambda: _is_complete(operator, name))
+    with contextlib.suppress(amqp.Lost):
+        lacking = operator.call(_lacking(operator, name, began))
+        if lacking and not history.has_gone_back:
+            history.problems["false_status"].append(f"a verified backup lacks {len(lacking)} messages, such as {lacking[0]}")
+    operator.run("delete_queue", name)
+
+
+def _is_complete(operator, queue):
+    return {"name": queue, "state": "running"} in (operator.ask("list_queues", "name", "state") or ())
+
+
+async def _lacking(operator, queue, until):
+    history = operator.history
+    found = {tuple((history.find("archive", body) or ())[:2]) for body in await applications.read_all(operator.node(), queue)}
+    return [stream.name(number) for stream, number, _ in history.waiting_since(history.round_began, until)
+            if stream.queue == "archive" and (stream, number) not in found]
+
+
+# ---- Procedures that lose data
+
+
+def _queues(holds=lambda flow: True):
+    return [flow.queue for flow in flows.FLOWS.values() if holds(flow)]
+
+
+@contextlib.contextmanager
+def _losing(operator, is_affected):
+    """While the block runs, a site loses the queues for which is_affected(flow) holds. If `standby check` succeeds
+    before, the other site must bring back all messages that were confirmed until then."""
+    history, began = operator.history, time.time()
+    if operator.attempt(operator.random.choice(operator.installation.active.nodes), ("standby", "check")) is not None:
+        history.copied_until = began
+    history.has_gone_back = True
+    excuses = [history.excuse("not copied", _queues(lambda flow: is_affected(flow) and not flow.waits_for_standby),
+                              history.copied_until),
+               history.excuse("in transit", _queues(lambda flow: is_affected(flow) and flow.link == "in"))]
+    try:
+        yield
+    finally:
+        for excuse in excuses:
+            excuse.end()
+
+
+def _has_one_replica(flow):
+    return not flow.is_replicated
+
+
+def _start_empty(node):
+    node.kill()
+    node.lose_data()
+    node.start(after_refusal=True)
+
+
+@action("loss", lanes=_WHOLE_NODE, lasts=4)
+def empty_disk(operator):
+    with _losing(operator, _has_one_replica):
+        node = operator.node(operator.random.choice(("active", "active", "standby")))
+        operator.note(node.name)
+        _start_empty(node)
+        operator.pause()
+
+
+@action("loss", lanes=_WHOLE_NODE, lasts=8)
+def damaged_disk(operator):
+    with _losing(operator, _has_one_replica):
+        excuse = operator.history.excuse("damaged", _queues(_has_one_replica))
+        _inject(operator, "damage", operator.site(), timeout=10, files=operator.random.choice(("log", "all")))
+        excuse.end()
+
+
+@action("loss", "evacuate", "reset", "force_reset", "forget_cluster_node", "join_cluster", lanes=_WHOLE_NODE, lasts=10)
+def node_leaves(operator):
+    """The recovery lets it join again."""
+    node, other = operator.random.sample(operator.site().nodes, 2)
+    operator.history.excuse("unroutable", _queues(_has_one_replica), time.time())
+    with _losing(operator, _has_one_replica):
+        way = operator.random.choice((("reset", "--for-good"), ("force_reset",), ("evacuate", "--for-good"), ()))
+        if way:
+            operator.run(*way, node=node)
+        if way[:1] != ("reset",):
+            node.kill()
+            operator.pause()
+            operator.run("forget_cluster_node", node.name, "--for-good", node=other)
+            _start_empty(node)
+        operator.pause()
+
+
+@action("loss", "recover_majority", "resume_voting", lanes=_WHOLE_NODE, lasts=15)
+def majority_is_lost(operator):
+    site = operator.site()
+    survivor, *lost = operator.random.sample(site.nodes, len(site))
+    lost = lost[:len(site) // 2 + 1]
+    operator.history.excuse("unroutable", _queues(), time.time())
+    with _losing(operator, lambda flow: True):
+        for node in lost:
+            node.kill()
+            node.lose_data()
+        words = ("recover_majority", ",".join(node.name for node in lost), "--for-good")
+
+        def is_recovered():
+            members = (ask([survivor], "cluster_status") or {}).get("members")
+            return members and not {each["node"] for each in members} & {node.member for node in lost}
+
+        try:
+            operator.run(*words, node=survivor)
+            operator.insist(*words, node=survivor, unless=is_recovered)
+            operator.run("resume_voting", node=survivor)
+        finally:
+            for node in lost:
+                node.start(after_refusal=True)
+
+
+@action("loss", lanes=_WHOLE_NODE, lasts=15)
+def restored_directories(operator):
+    """Those of one node or of a whole site."""
+    site = operator.site()
+    nodes = operator.random.choice((site.nodes, [operator.random.choice(site.nodes)]))
+    operator.note(" ".join(node.name for node in nodes))
+
+    def restart(meanwhile):
+        site.kill([site.nodes.index(node) for node in nodes])
+        for node in nodes:
+            meanwhile(node)
+        for node in nodes:
+            node.start()
+
+    restart(Node.save_data)
+    operator.pause(5, 10)
+    with _losing(operator, lambda flow: len(nodes) > 1 or _has_one_replica(flow)):
+        restart(Node.restore_data)
+        operator.pause()
+
+
+@action("loss", "standby", lanes=_WHOLE_NODE, lasts=8)
+def failover(operator):
+    """The old site is dead or only unreachable. It returns with its data, so no message may be missing in the end."""
+    installation, old = operator.installation, operator.installation.active
+    operator.history.has_gone_back = True
+    with _blocked(operator, installation.pair.links):
+        if operator.random.random() < 0.5:
+            old.kill(range(len(old)))
+        operator.run("standby", "promote", "--force", node=operator.node("standby"))
+        operator.pause(3, 8)
+        installation.start_stopped_nodes()
+    installation.statuses()
+
+
+@action("loss", "backup", "delete_vhost", "restore", "resume_shovel", "resume_upstream", lanes=("roles",), lasts=12)
+def vhost_is_deleted(operator):
+    """The applications reconnect while the operator restores it."""
+    history, folder, began = operator.history, operator.installation.folder / operator.unique(), time.time()
+    if operator.site() is not operator.installation.active or not operator.run("backup", folder):
+        return
+    history.has_gone_back = True
+    excuse = history.excuse("not backed up", _queues(), began)
+    history.excuse("in transit", _queues(lambda flow: flow.link == "in"))  # The link deletes its upstream queue.
+    operator.insist("delete_vhost", VHOST,
+                    unless=lambda: {"name": VHOST} not in (operator.ask("list_vhosts", "name") or [{"name": VHOST}]))
+    excuse.end()
+    if not operator.run("restore", folder):
+        operator.insist("restore", folder, "--append", unless=lambda: _is_restored(operator))
+    operator.undo("resume_shovel", flows.SHOVEL)
+    operator.undo("resume_upstream", flows.UPSTREAM)
+
+
+def _is_restored(operator):
+    states = {row["name"]: row["state"] for row in operator.ask("list_queues", "name", "state") or ()}
+    return all(states.get(queue) == "running" for queue in flows.FLOWS) and not any("held-by" in name for name in states)

@@ -1,0 +1,92 @@
+"""What the clients and the operator know, and the losses that the documents permit."""
+
+import collections
+import dataclasses
+import math
+import time
+
+from chaos.hosts.sites import TimedLedger
+
+# The only reasons for which a confirmed message may be missing. The balance of a queue with a length limit is judged apart.
+EXCEPTIONS = {
+    "removed": "The operator has purged or deleted the queue, and the message was confirmed before that had ended.",
+    "not copied": "The message was confirmed after the last `standby check`, and all its replicas were lost.",
+    "not backed up": "The message was confirmed after the backup began, and its virtual host was deleted.",
+    "unroutable": "The queue has left the cluster with its node, and no client had declared it again.",
+    "in transit": "A federation link was to bring the message to a queue or a virtual host that was lost.",
+    "damaged": "The only replica of the queue was on a damaged disk.",
+}
+
+
+@dataclasses.dataclass
+class Excuse:
+    """Covers the messages that were confirmed between two times, in seconds since 1970."""
+
+    exception: str
+    queues: list
+    since: float = 0
+    until: float = math.inf
+
+    def end(self):
+        self.until = time.time()
+
+
+class History(TimedLedger):
+    """Thread safety: the ledger belongs to the event loop. Any thread may add to the lists."""
+
+    def __init__(self):
+        super().__init__()
+        self.arrived_at = {}  # Queue -> when a consumer last got a message for the first time.
+        self.problems = collections.defaultdict(list)  # Name of a check -> texts.
+        self.excused = collections.Counter()  # Exception -> messages.
+        self.begin_round()
+
+    def begin_round(self):
+        self.round_began = self.copied_until = time.time()
+        self.excuses = []
+        self.expected_definitions = {}  # A unique text -> (whether the definitions must contain it, the command).
+        self.has_gone_back = False  # A site has lost or replaced data, so messages can repeat, and definitions be missing.
+        self.may_double = False  # A command has announced that it may add messages twice.
+        self.repeated.clear()
+        for kind in ("unexpected", "disordered", "duplicated", "unflagged"):
+            del self.counts[kind]
+            self.examples[kind].clear()
+
+    def receive(self, stream, number, now):
+        if is_first := super().receive(stream, number, now):
+            self.arrived_at[stream.queue] = time.time()
+        return is_first
+
+    def excuse(self, exception, queues, since=0):
+        """Returns the Excuse, which lasts until its end() or that of the round."""
+        assert exception in EXCEPTIONS
+        self.excuses.append(Excuse(exception, list(queues), since))
+        return self.excuses[-1]
+
+    def waiting_since(self, since, until=math.inf):
+        """Yields (stream, number, time of the confirm) of the messages of this time that were not received."""
+        for stream, times in list(self._confirmed_at.items()):
+            for number, at in enumerate(times):
+                if since < at <= until and not stream.received_at[number]:
+                    yield stream, number, at
+
+    def exception_for(self, queue, confirmed_at):
+        return next((each.exception for each in self.excuses
+                     if queue in each.queues and each.since < confirmed_at <= each.until), None)
+
+    def owed(self):
+        """Returns {queue: names} of the round's confirmed messages that were not received, and have no excuse."""
+        found = collections.defaultdict(list)
+        for stream, number, at in self.waiting_since(self.round_began):
+            if not self.exception_for(stream.queue, at):
+                found[stream.queue].append(f"{stream.name(number)}, confirmed at {clock(at)}")
+        return found
+
+    def count_excused(self):
+        self.excused.update(filter(None, (self.exception_for(stream.queue, at)
+                                          for stream, _, at in self.waiting_since(self.round_began))))
+
+
+def clock(seconds):
+    """Returns a time as the logs of the nodes show it."""
+    return time.strftime("%H:%M:%S", time.gmtime(seconds)) + f"{seconds % 1:.3f}"[1:]

@@ -1,0 +1,113 @@
+"""After the faults, the operator does what the runbooks and the status of the clusters advise."""
+
+import json
+import time
+
+from chaos.hosts.everything.flows import FLOWS
+from chaos.hosts.everything.installation import ask
+
+_OUTAGES = ("queue_unavailable", "no_majority", "second_cluster", "replaced_site")  # Kinds of findings.
+
+
+class Recovery:
+    """Thread safety: one thread, while no step runs."""
+
+    def __init__(self, operator, chores):
+        self._operator, self._installation, self._history = operator, operator.installation, operator.history
+        self._chores = list(dict.fromkeys(chores))  # (node or None, words)
+        self._saved = None  # The folder of a rejoin, until its messages are restored.
+        self._served_at = None
+
+    def obstacle(self):
+        """Takes the next step. Returns what is still wrong; None if the service is restored."""
+        self._installation.start_stopped_nodes()
+        found = (self._repair_members() or self._repair_roles() or self._do_chores() or self._await_nodes()
+                 or self._follow_doctor() or self._restore_saved() or self._return_copies())
+        if found:
+            self._served_at = None
+        return found or self._await_service()
+
+    def _on_active(self, *words):
+        return self._operator.attempt(self._operator.random.choice(self._installation.active.nodes), words)
+
+    def _repair_members(self):
+        for site in self._installation.sites:
+            views = {node: {each["node"] for each in (ask([node], "cluster_status") or {}).get("members", ())}
+                     for node in site.nodes}
+            member = max(views, key=lambda node: len(views[node]))
+            for node, view in views.items():
+                if len(views[member]) > 1 and view == {node.member} and node.member not in views[member]:
+                    self._operator.attempt(node, ("join_cluster", f"{member.address}:25672", "--for-good"))
+            if partial := {node.name: sorted(view) for node, view in views.items() if len(view) != len(site)}:
+                return f"these nodes do not know all members: {partial}"
+        return None
+
+    def _repair_roles(self):
+        statuses = self._installation.statuses()
+        for site, status in statuses.items():
+            if status.get("role") == "replaced":
+                self._saved = self._saved or self._installation.folder / f"rejoin-{time.monotonic_ns()}"
+                report = self._operator.attempt(site[0], ("standby", "rejoin", self._saved))
+                self._operator.note(json.dumps(report))
+                self._history.may_double |= "doubted" in json.dumps(report)
+        roles = [status.get("role", "unknown") for status in statuses.values()]
+        return None if sorted(roles) == ["active", "standby"] else f"the sites have the roles {roles}: {list(statuses.values())}"
+
+    def _do_chores(self):
+        self._chores = [(node, words) for node, words in self._chores
+                        if (self._operator.attempt(node, words) if node else self._on_active(*words)) is None]
+        return f"these commands fail: {[words for _, words in self._chores]}" if self._chores else None
+
+    def _await_nodes(self):
+        for node in self._installation.active.nodes:
+            if (done := node.attempt("check_running")).returncode != 0:
+                if "revive" in done.stderr:
+                    self._operator.attempt(node, ("revive",))
+                return f"{node.name}: {done.stderr.strip()}"
+        return None
+
+    def _restore_saved(self):
+        if self._saved and self._saved.exists() and self._on_active("restore", self._saved, "--append") is None:
+            return "the messages of the rejoin cannot be restored"
+        self._saved = None
+        return None
+
+    def _return_copies(self):
+        if self._on_active("standby", "check") is None:
+            return f"`standby check` fails: {list(self._installation.statuses().values())}"
+        for site, status in self._installation.statuses().items():
+            copies = status.get("set_aside")
+            for copy in filter(lambda each: each["state"] != "comparing", copies or ()):
+                force = ["--force"] * (copy["state"] == "unknown")
+                self._history.may_double |= bool(force)
+                # That queue is always full, and a return stops at a full queue.
+                words = ("discard", copy["id"]) if copy["name"] == "prices" else ("return", copy["id"], *force)
+                self._operator.attempt(site[0], ("standby", *words))
+            if copies:
+                return f"copies are set aside: {copies}"
+        return None
+
+    def _follow_doctor(self):
+        findings = json.loads(self._installation.active[0].attempt("doctor").stdout or "null")
+        if findings is None:
+            return "`doctor` does not answer"
+        for finding in findings:
+            if finding["kind"] == "unfinished_restore":
+                self._on_active("restore", "--abort")
+            elif finding["severity"] != "critical" or finding["kind"] not in _OUTAGES:
+                continue
+            elif "recover_majority" in finding["next_step"] and self._history.has_gone_back:
+                self._on_active("recover_majority", "--for-good")
+            return f"`doctor` reports {finding}"
+        return None
+
+    def _await_service(self):
+        self._served_at = self._served_at or time.time()
+        self._operator.sleep(0.5)
+        if silent := [queue for queue in FLOWS if self._history.last_confirms.get(queue, (0,))[0] < self._served_at]:
+            return f"the publishers of {silent} get no confirms"
+        if all(site.is_redundant() for site in self._installation.sites):
+            return None
+        for node in self._installation.active.nodes:  # The operator may have removed a replica.
+            self._on_active("grow", node.name, "even")
+        return "a node is needed for a majority"
