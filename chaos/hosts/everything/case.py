@@ -107,6 +107,8 @@ class _Run:
             obstacle = await asyncio.to_thread(self._recover)
         finally:
             watching.cancel()
+            with contextlib.suppress(asyncio.CancelledError):
+                await watching  # Raises the error of a watcher that has ended early.
         self._pairs.add(spans)
         if obstacle := obstacle or await self._drain():
             history.problems["unrecovered"].append(obstacle)
