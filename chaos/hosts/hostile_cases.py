@@ -67,6 +67,9 @@ def _publish_frames(channel, key, size, properties=None, exchange=""):
 def messages_without_an_end(stage):
     """A client sends the beginning of a large message on each of 200 channels."""
     server = _app(stage)
+    # The default quota of the virtual host would stop the client too, and hide a fault in the node's own limit.
+    if not stage.cluster[0].operate("set_vhost_limits", '{"max-memory-bytes": 100000000000}'):
+        raise Failed("the quota cannot be raised")
     before = _memory(stage)
     size = 15 * _MIB
     part = wire.frame(wire.BODY, 1, b"x" * 100_000)

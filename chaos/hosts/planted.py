@@ -85,7 +85,7 @@ ALL = {
     "planted/jepsen-rabbitmq": Planted("confirm-before-quorum", "jepsen-rabbitmq/partitions", r"^lost: ", lasts=15),
     "planted/named": Planted("lease-lost-on-attach", "named/rabbitmq-15473", r"^(disordered|duplicated): ", lasts=20),
     "planted/hostile": Planted("unfinished-unlimited", "messages_without_an_end",
-                               r"^the memory of n0 has grown|^n0 failed another client.*(no confirm|max-memory-bytes)"),
+                               r"^the memory of n0 has grown|^n0 failed another client.*no confirm"),
     "planted/clock-ignored": Planted("clock-step-ignored", "wall_clocks_are_corrected", r"follow the clock"),
     "planted/clock-forgotten": Planted("clock-correction-forgotten", "wall_clocks_are_corrected",
                                        r"^a step of the clock has deleted messages"),
