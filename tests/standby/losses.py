@@ -24,10 +24,14 @@ def save_directory(node):
     node.start()
 
 
-def restore_directory(node):
+def restore_directory(node, has_peers=False):
     node.kill()
     node.wipe()
     (node.folder / "saved-data").rename(node.data)
+    if has_peers:  # They refuse the first start, which has the incarnation of the killed process.
+        node.launch()
+        node.await_log("node.started")
+        node.kill()
     node.start()
 
 
@@ -212,7 +216,7 @@ class SetAsideTest(PairTest):
         publish(east, "copied", OLD)
         sites.await_copy()
         west.kill()
-        restore_directory(home)
+        restore_directory(home, has_peers=True)
         set_policy(east, "copied", {"expires": 1})
         set_policy(east, "excluded", {"expires": 1000, "standby": False})
         await_that(lambda: "excluded" not in lengths(east), "the queue without a copy expires")
@@ -241,7 +245,7 @@ class SetAsideTest(PairTest):
         ask(publisher, "confirm.select", {})
         publisher.publish("", "safe", b"at no site", **{"delivery-mode": 2})
         consume(east, "safe", 1, arguments={"x-stream-offset": "first"})[0].close()
-        restore_directory(home)
+        restore_directory(home, has_peers=True)
         await_that(lambda: {"rewound": 0, "empty": 0, "intact": len(OLD)}.items() <= lengths(east).items(),
                    "the queues answer")
         client = east.node.client()
@@ -280,7 +284,7 @@ class SetAsideTest(PairTest):
         publish(east, "classic", OLD)
         sites.await_copy()
         east.kill()
-        restore_directory(home)
+        restore_directory(home, has_peers=True)
         await_that(lambda: "classic\tits nodes were interrupted" in west.node.attempt("standby", "promote").stdout,
                    "the promotion would name the queue")
 

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
+import shutil
 import subprocess
 import unittest
 
@@ -275,3 +276,23 @@ class MembershipTest(unittest.TestCase):
                               stderr=subprocess.DEVNULL) as typed:
             yield lambda: typed.poll() is None
             typed.kill()
+
+
+class RestoredNodeTest(unittest.TestCase):
+    def test_a_restored_node_does_not_pass_for_its_earlier_process(self):
+        cluster = self.enterContext(Cluster())
+        cluster.await_votes()
+        a, c = cluster["a"], cluster["c"]
+        publish(a, "q", b"one")
+        c.stop()
+        saved = shutil.copytree(c.data, c.folder / "saved", ignore=shutil.ignore_patterns("*.sock"))
+        c.start()
+        self.assertEqual(c.client().ask("basic.get", {"queue": "q"}).body, b"one")
+        c.kill()
+        c.wipe()
+        shutil.copytree(saved, c.data)
+        c.launch()
+        c.await_log("If its data directory was restored, restart it once more")
+        c.kill()
+        c.start()
+        await_that(lambda: a.rows("list_queues", "messages_ready") == [{"messages_ready": 1}], "the message returns")

@@ -261,6 +261,8 @@ def restored_directories(operator):
     with _losing(operator, lambda flow: len(nodes) > 1 or _has_one_replica(flow)):
         restart(Node.restore_data)
         operator.pause()
+        if len(nodes) == 1:  # The others refuse it, and advise this.
+            restart(lambda _: None)
 
 
 @action("loss", "standby", lanes=_WHOLE_NODE, lasts=8)

@@ -204,7 +204,16 @@ std::optional<Refusal> GrpcTransport::Receive(const std::shared_ptr<IncomingStre
                      absl::StrCat("incarnation ", hello.from.incarnation.value(), " of node ",
                                   hello.from.name, " is older than ", peer->incarnation.value())};
     }
+    // Nobody would notice this restart, so the sessions of the earlier process would never end.
+    std::string process = stream->ProcessOfOpener();
+    if (hello.from.incarnation == peer->incarnation && process != peer->process) {
+      return Refusal{RefusalReason::kStale,
+                     absl::StrCat("another process of node ", hello.from.name,
+                                  " has had incarnation ", peer->incarnation.value(),
+                                  ". If its data directory was restored, restart it once more")};
+    }
     peer->incarnation = hello.from.incarnation;
+    peer->process = std::move(process);
     const auto i = static_cast<size_t>(hello.stream);
     older = std::exchange(peer->incoming[i], stream);
     peer->outgoing[i]->RetryNow();

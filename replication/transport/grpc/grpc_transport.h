@@ -60,6 +60,7 @@ class GrpcTransport final : public Transport, private Reception {
     std::array<std::shared_ptr<IncomingStream>, kStreamClasses> incoming;
     std::array<ReceivedCounts, kStreamClasses> received;
     Incarnation incarnation;  // The latest incarnation that has connected.
+    std::string process;      // Of that incarnation.
 
     void Close();
   };

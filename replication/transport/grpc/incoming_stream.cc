@@ -118,6 +118,12 @@ void IncomingStream::SendLast(std::string_view message) {
                        grpc::WriteOptions(), grpc::Status::OK, finished_.Arm());
 }
 
+std::string IncomingStream::ProcessOfOpener() const {
+  const auto found = server_context_.client_metadata().find(kProcessKey);
+  if (found == server_context_.client_metadata().end()) return "";
+  return std::string(found->second.data(), found->second.size());
+}
+
 void IncomingStream::LogRefusal(const Refusal& refusal, const Hello* hello) {
   const std::string key = absl::StrCat(hello != nullptr ? hello->from.name : "", " ", refusal.text);
   if (!context_.refusals->Passes(key, context_.clock->Now())) return;

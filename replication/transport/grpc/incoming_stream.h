@@ -62,6 +62,7 @@ class IncomingStream : public std::enable_shared_from_this<IncomingStream> {
   // For accepted streams only.
   NodeId from() const { return hello_.from.node; }
   StreamClass stream() const { return hello_.stream; }
+  std::string ProcessOfOpener() const;  // See kProcessKey. Empty if it is unknown.
   // Receive() calls this before it accepts a stream.
   void Admit(std::shared_ptr<ReceivedCounts> counts) { counts_ = std::move(counts); }
 

@@ -20,6 +20,8 @@ namespace warren::replication {
 
 // The gRPC method of a stream. Both directions are streams of ByteBuffer.
 inline constexpr char kPeerMethod[] = "/warren.Peer/Stream";
+// The metadata with a random text that all streams of a process share. Earlier versions send none.
+inline constexpr char kProcessKey[] = "warren-process";
 
 // Must outlive the streams, like all objects that it points to.
 struct StreamContext {
