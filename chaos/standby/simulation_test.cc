@@ -50,8 +50,18 @@ TEST(StandbySimTest, AStandbyAndABackupSurviveTwoLossesInARow) {
 }
 
 TEST(StandbySimTest, ClientsLoseWorkWithoutCuts) {
-  for (uint64_t seed = 8; seed <= 80; ++seed) {  // Few seeds lose work; 8 is the first.
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
     StandbySetup setup = DrawSetup(seed, Losses::kPlain);
+    // Work is lost only if a failover finds one copy behind another, as slow disks make them.
+    setup.confirms_in_both = false;
+    setup.wan = {.delay = Milliseconds(2), .bytes_per_second = 10'000'000};
+    setup.work_time = Milliseconds(20);
+    setup.promotions.assign(4, {.after = Seconds(2), .is_forced = true});
+    setup.chaos = Seconds(14);
+    for (broker_sim::BrokerSetup& site : setup.sites) {
+      site.act_every = Milliseconds(20);
+      site.every[static_cast<size_t>(node_sim::FaultKind::kSlowDisk)] = Seconds(1);
+    }
     setup.watches_cuts = false;
     setup.Plant(standby::PlantedBug::kNoCuts);
     const seed_runs::SeedResult without_cuts = Simulate(setup);
