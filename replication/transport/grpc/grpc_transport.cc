@@ -205,8 +205,10 @@ std::optional<Refusal> GrpcTransport::Receive(const std::shared_ptr<IncomingStre
                                   hello.from.name, " is older than ", peer->incarnation.value())};
     }
     // Nobody would notice this restart, so the sessions of the earlier process would never end.
+    // The first incarnation has no restored directory, but an empty one.
     std::string process = stream->ProcessOfOpener();
-    if (hello.from.incarnation == peer->incarnation && process != peer->process) {
+    if (hello.from.incarnation == peer->incarnation && peer->incarnation > Incarnation(1) &&
+        process != peer->process) {
       return Refusal{RefusalReason::kStale,
                      absl::StrCat("another process of node ", hello.from.name,
                                   " has had incarnation ", peer->incarnation.value(),
