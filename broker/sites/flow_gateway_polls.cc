@@ -14,6 +14,7 @@ constexpr absl::Duration kPauseWhileIdle = absl::Milliseconds(60);
 constexpr absl::Duration kPauseOfBackup = absl::Milliseconds(200);
 // While definitions keep changing, about this many items of them wait at the standby.
 constexpr int kDefinitionsUnderWay = 4;
+constexpr size_t kLargeCatalogObjects = 1000;
 constexpr absl::Duration kPauseMax = absl::Seconds(1);  // The nodes miss their readers after 2 s.
 // How often an open poll looks for nodes that have failed, and whether the catalog has caught up.
 constexpr absl::Duration kWatchPollEvery = absl::Milliseconds(25);
@@ -140,6 +141,11 @@ void FlowGateway::CheckPoll() {
 absl::Duration FlowGateway::PauseAfterDefinitions() const {
   const auto oldest = std::ranges::find(unstored_, true, &SentBatch::has_definitions);
   if (oldest == unstored_.end()) return absl::ZeroDuration();
+  size_t objects = 0;
+  for (const auto& [name, vhost] : context_.state().vhosts())
+    objects += vhost.queues.size() + vhost.exchanges.size() + vhost.bindings.size();
+  // Then the link or a disk is the cause, and a pause would only delay confirms.
+  if (objects < kLargeCatalogObjects) return absl::ZeroDuration();
   return std::min((context_.shard->Now() - oldest->at) / kDefinitionsUnderWay, kPauseMax);
 }
 
