@@ -28,8 +28,8 @@ class Installed(unittest.TestCase):
         self.assertEqual(ended.returncode, 0, ended.stdout)
         return ended.stdout
 
-    def play(self, case, *options):
-        output = self.chaos("run", case, *options, "--report", "report")
+    def play(self, case):
+        output = self.chaos("run", case, "--report", "report")
         if output.startswith("skipped: "):
             self.skipTest(output.removeprefix("skipped: ").strip())
         self.assertIn(f"{case}: ok", output)
@@ -42,9 +42,6 @@ class CaseTest(Installed):
 
     def test_streams(self):
         self.assertIn("streams: ok", self.chaos("run", "streams", "--for", "2s"))
-
-    def test_production_size(self):
-        self.play("production-size", "--scale", "0")
 
 
 for _case in CASES:

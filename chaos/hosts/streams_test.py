@@ -104,7 +104,7 @@ class PublisherTest(unittest.TestCase):
     def test_confirmed_messages_are_sent_again_and_their_id_must_be_known(self):
         ledger, server = Ledger(Record()), _ForgetfulServer()
         site = types.SimpleNamespace(nodes=[None], ledger=ledger, options=types.SimpleNamespace(window=1))
-        publisher = streams._Publisher(site, 0, "s", 1000)
+        publisher = streams.Publisher(site, 0, "s", 1000)
         for expected in ({}, {"sequences": 1}):
             with self.assertRaises(stream_protocol.Lost):
                 asyncio.run(publisher.work(server))
