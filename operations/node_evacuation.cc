@@ -68,6 +68,15 @@ bool HasMajority(const std::vector<NodeId>& members, const MemberList& member_li
   return up >= raft::MajorityOf(members.size());
 }
 
+// A former member that another command has removed meanwhile may be leaving, so it does not return.
+cluster::PlaceQueue PlaceBack(const cluster::Queue& queue, std::vector<NodeId> former,
+                              NodeId self) {
+  std::erase_if(former, [&](NodeId node) {
+    return node != self && !absl::c_linear_search(queue.members, node);
+  });
+  return {.group = queue.group, .members = std::move(former), .expected_members = queue.members};
+}
+
 // Other commands, such as the reset of a second node, may change the members of the same queues.
 absl::Status RepeatAfterConflicts(absl::FunctionRef<absl::Status()> plan_and_submit) {
   constexpr int kAttempts = 20;
@@ -226,7 +235,6 @@ absl::Status NodeEvacuation::RemoveReplicas() {
   });
 }
 
-// A former member that another command has removed meanwhile may be leaving, so it does not return.
 absl::Status NodeEvacuation::Restore() {
   const auto before = std::exchange(before_, {});
   return RepeatAfterConflicts([&] {
@@ -235,13 +243,7 @@ absl::Status NodeEvacuation::Restore() {
       for (const auto& [group, former] : before) {
         const QueuePointer* const queue = state.FindQueue(group);
         if (queue == nullptr) continue;
-        const std::vector<NodeId>& now = (*queue)->members;
-        std::vector<NodeId> members = former;
-        std::erase_if(members, [&](NodeId node) {
-          return node != context_.Self() && !absl::c_linear_search(now, node);
-        });
-        steps.emplace_back(
-            cluster::PlaceQueue{.group = group, .members = members, .expected_members = now});
+        steps.emplace_back(PlaceBack(**queue, former, context_.Self()));
       }
     });
     return SubmitSteps(context_, std::move(steps));

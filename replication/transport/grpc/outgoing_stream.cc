@@ -149,9 +149,9 @@ void OutgoingStream::OnChallenge(bool /*ok*/) {
   }
   try_->seal = *std::move(seal);
   grpc::GenericStub stub(try_->channel);
-  static const std::string kProcess =
+  static const std::string process =
       absl::StrCat(std::random_device()(), "-", std::random_device()());
-  try_->context.AddMetadata(kProcessKey, kProcess);
+  try_->context.AddMetadata(kProcessKey, process);
   try_->call = stub.PrepareCall(&try_->context, kPeerMethod, context_.loop->queue());
   try_->call->StartCall(started_.Arm());
 }
