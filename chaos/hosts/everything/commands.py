@@ -174,7 +174,7 @@ def tracing(operator):
 
 @action("command", "purge_queue")
 def purge(operator):
-    """Nobody knows when a command that has failed takes effect."""
+    """A purge that has failed may still take effect later in the round."""
     excuse = operator.history.excuse("removed", ["scratch"])
     if operator.run("purge_queue", "scratch"):
         excuse.end()
@@ -235,20 +235,17 @@ def reset_offset(operator):
 # ---- Links
 
 
-@action("command", "pause_shovel", "resume_shovel", "limit_shovel", lasts=3)
-def pause_shovel(operator):
-    operator.run("limit_shovel", flows.SHOVEL, "1000")
-    operator.run("pause_shovel", flows.SHOVEL)
-    operator.pause()
-    operator.undo("resume_shovel", flows.SHOVEL)
+def _pause_link(kind, name):
+    @action("command", f"pause_{kind}", f"resume_{kind}", f"limit_{kind}", name=f"pause-{kind}", lasts=3)
+    def play(operator):
+        operator.run(f"limit_{kind}", name, "1000")
+        operator.run(f"pause_{kind}", name)
+        operator.pause()
+        operator.undo(f"resume_{kind}", name)
 
 
-@action("command", "pause_upstream", "resume_upstream", "limit_upstream", lasts=3)
-def pause_upstream(operator):
-    operator.run("limit_upstream", flows.UPSTREAM, "1000")
-    operator.run("pause_upstream", flows.UPSTREAM)
-    operator.pause()
-    operator.undo("resume_upstream", flows.UPSTREAM)
+_pause_link("shovel", flows.SHOVEL)
+_pause_link("upstream", flows.UPSTREAM)
 
 
 @action("command", "restart_federation_link")

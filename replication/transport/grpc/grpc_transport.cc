@@ -204,8 +204,8 @@ std::optional<Refusal> GrpcTransport::Receive(const std::shared_ptr<IncomingStre
                      absl::StrCat("incarnation ", hello.from.incarnation.value(), " of node ",
                                   hello.from.name, " is older than ", peer->incarnation.value())};
     }
-    // Nobody would notice this restart, so the sessions of the earlier process would never end.
-    // The first incarnation has no restored directory, but an empty one.
+    // A restored directory repeats an incarnation. The leaders would then see no restart, and never
+    // end the earlier process's sessions. Only an empty directory repeats the first incarnation.
     std::string process = stream->ProcessOfOpener();
     if (hello.from.incarnation == peer->incarnation && peer->incarnation > Incarnation(1) &&
         process != peer->process) {
