@@ -3,6 +3,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "cluster/catalog/federation_name.h"
+
 namespace warren::broker {
 
 namespace {
@@ -26,6 +28,11 @@ std::string TextParameter(const Topology& topology, std::string_view name) {
 std::string ClusterName(const Topology& topology, const std::string& configured) {
   std::string name = TextParameter(topology, kClusterNameParameter);
   return name.empty() ? configured : name;
+}
+
+std::string FederationName(const Topology& topology, const std::string& own) {
+  std::string name = TextParameter(topology, cluster::kFederationNameParameter);
+  return name.empty() ? own : name;
 }
 
 std::string ClusterId(const Topology& topology) {

@@ -22,7 +22,8 @@ struct FederationLink : links::LinkData {
   std::string vhost;
   std::string object;  // The name of the exchange or queue in this cluster.
   Upstream upstream;
-  std::string cluster;  // The name of this cluster, as other clusters see it.
+  std::string cluster;          // The name of this cluster, as other clusters see it.
+  std::string federation_name;  // In the names of upstream queues; see federation_name.h.
 };
 
 struct ExchangeLinkData final : FederationLink {

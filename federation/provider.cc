@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 
 #include "base/percent_encoding.h"
+#include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
 #include "federation/move_link.h"
 #include "federation/queue_link.h"
@@ -47,7 +48,7 @@ std::string RevisionOf(const FederationLink& link) {
                   upstream.refused_queue, "\n");
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
-    absl::StrAppend(&all, exchange->exchange->type, "\n",
+    absl::StrAppend(&all, link.federation_name, "\n", exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
   } else if (const auto* const queue = dynamic_cast<const QueueLinkData*>(&link)) {
     // A move begins to drain without a restart, which would end its QueueHold.
@@ -95,9 +96,9 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
   return sources;
 }
 
-// The name of an upstream queue contains the name of this cluster; the rest is in the link's id.
+// The name of an upstream queue contains the federation name; the rest is in the link's id.
 void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
-  spec->source_objects = link.cluster;
+  spec->source_objects = link.federation_name;
   if (link.upstream.keeps_resources) return;
   using Data = std::shared_ptr<const links::LinkData>;
   spec->removal = links::CleanupOf(*spec, [](const Data& data) {
@@ -115,6 +116,7 @@ void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
 struct FederationProvider::Listing {
   const broker::VhostView* vhost = nullptr;
   std::string cluster;
+  std::string federation_name;
   std::vector<std::shared_ptr<const FederationLink>> links;
   std::set<std::string> unreadable;  // Vhosts with definitions that this version cannot read.
 
@@ -126,6 +128,7 @@ struct FederationProvider::Listing {
     link.object = object;
     link.upstream = upstream;
     link.cluster = cluster;
+    link.federation_name = federation_name;
     links.push_back(std::make_shared<const Data>(std::move(link)));
   }
 };
@@ -242,6 +245,7 @@ std::vector<links::LinkSpec> FederationProvider::List(
     const std::shared_ptr<const broker::Topology>& topology) {
   Listing listing;
   listing.cluster = platform_.cluster_name(*topology);
+  listing.federation_name = broker::FederationName(*topology, listing.cluster);
   topology->ForEachVhost([&](const broker::VhostView& vhost) { ListVhost(vhost, &listing); });
   std::map<links::LinkId, Known> known;
   std::vector<links::LinkSpec> specs;

@@ -6,7 +6,9 @@
 #include "gtest/gtest.h"
 
 #include "cluster/catalog/catalog.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/parameters/upstream.h"
+#include "federation/upstream_objects.h"
 
 namespace warren::federation {
 namespace {
@@ -177,6 +179,20 @@ TEST_F(FederationProviderTest, OnlyExchangeLinksHaveUpstreamObjectsToRemove) {
   EXPECT_EQ(specs[1].removal, nullptr);
   Put("up", R"({"uri": "amqp://a", "resource-cleanup-mode": "never"})");
   EXPECT_EQ(List().front().removal, nullptr);
+}
+
+TEST_F(FederationProviderTest, AClusterThatHasReplacedAnotherUsesItsUpstreamQueues) {
+  DeclareExchange("x");
+  Federate({{"federation-upstream", "up"}});
+  const links::LinkSpec before = List().front();
+  Do(cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("former")"}});
+  const links::LinkSpec after = List().front();
+  const auto& link = static_cast<const FederationLink&>(*after.data);
+  EXPECT_EQ(UpstreamQueueName({.uri = "", .cluster = "", .vhost = "v", .object = "x"}, link),
+            "federation: x -> former");
+  EXPECT_EQ(link.cluster, "here");  // Other clusters put this name into the paths of messages.
+  EXPECT_NE(after.revision, before.revision);
+  EXPECT_NE(after.source_objects, before.source_objects);
 }
 
 TEST_F(FederationProviderTest, LinksWithinTheClusterHaveThePermissionsOfTheUpstreamsUser) {

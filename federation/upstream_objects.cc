@@ -10,7 +10,8 @@ using amqp::client::Channel;
 using amqp::client::Reply;
 
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) {
-  std::string name = absl::StrCat("federation: ", link.upstream.object, " -> ", link.cluster);
+  std::string name =
+      absl::StrCat("federation: ", link.upstream.object, " -> ", link.federation_name);
   if (origin.vhost != link.vhost) {
     absl::StrAppend(&name, ":", link.vhost, ":", link.object);
   } else if (link.upstream.object != link.object) {

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "broker/messages/message_position.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/limits.h"
 
 namespace warren::operations {
@@ -247,6 +248,20 @@ bool MergeLimits(const cluster::VhostContent& vhost, bool replaces, cluster::Set
   return !added.empty();
 }
 
+bool HasUpstreams(const cluster::State& state) {
+  for (const auto& [name, vhost] : state.vhosts()) {
+    for (const auto& [key, parameter] : vhost.parameters) {
+      if (parameter->component == cluster::kUpstreamComponent) return true;
+    }
+  }
+  return false;
+}
+
+bool SetsFederationName(const cluster::Step& step) {
+  const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
+  return put != nullptr && put->parameter.name == cluster::kFederationNameParameter;
+}
+
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
 // clients, all routes are incomplete.
 RestoreAdditions AnnounceRoutes(const cluster::State& state,
@@ -290,6 +305,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   // After recover_majority or a promotion, the cluster has another history, but is not new.
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
+  if (!replaces || HasUpstreams(state)) std::erase_if(wanted, SetsFederationName);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);

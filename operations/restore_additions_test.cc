@@ -7,7 +7,9 @@
 #include "gtest/gtest.h"
 
 #include "broker/messages/message_position.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "cluster/parameters/upstream.h"
 
 namespace warren::operations {
 namespace {
@@ -61,6 +63,19 @@ TEST_F(RestoreAdditionsTest, FirstRestoreIntoAnotherClusterAddsMissingLimits) {
   cluster::DeclareQueue restored = cluster::testing::QueueOf("restored");
   restored.user = "restore 1";
   Do(restored);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
+}
+
+TEST_F(RestoreAdditionsTest, OnlyANewClusterWithoutUpstreamsGetsTheFederationName) {
+  wanted_ = {cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("old")"}}};
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).steps, wanted_);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).steps.empty());
+  cluster::PutParameter upstream;
+  upstream.parameter.vhost = "/";
+  upstream.parameter.component = cluster::kUpstreamComponent;
+  upstream.parameter.name = "far";
+  upstream.parameter.value_json = R"({"uri": "amqp://far"})";
+  Do(upstream);
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/queue_type_change.h"
 #include "replication/transport/hello.h"
 
@@ -90,6 +91,16 @@ void AddDelete(const Exchange& exchange, Steps* to) {
   if (!IsSystemExchange(exchange)) to->emplace_back(DeleteExchange{exchange.vhost, exchange.name});
 }
 
+// Only in a Mirror. A reader of an older version would adopt the parameter cluster_name.
+constexpr char kSourceNameParameter[] = "internal_source_name";
+
+// Returns nothing for a global parameter that is not sent.
+std::optional<std::string> NameInMirror(const std::string& name) {
+  if (name == "cluster_name") return kSourceNameParameter;
+  if (IsLocalParameter(name) && name != kFederationNameParameter) return std::nullopt;
+  return name;
+}
+
 class StepWriter {
  public:
   StepWriter(CopiedQueues which, absl::FunctionRef<bool(const Binding&)> is_durable, Steps* steps)
@@ -140,12 +151,12 @@ class StepWriter {
     steps_.emplace_back(DeleteParameter{parameter.vhost, parameter.component, parameter.name});
   }
   void operator()(const GlobalParameterPut& put) const {
-    if (!IsLocalParameter(put.parameter->name))
-      steps_.emplace_back(PutGlobalParameter{*put.parameter});
+    if (const auto name = NameInMirror(put.parameter->name))
+      steps_.emplace_back(PutGlobalParameter{{*name, put.parameter->value_json}});
   }
   void operator()(const GlobalParameterGone& gone) const {
-    if (!IsLocalParameter(gone.parameter->name))
-      steps_.emplace_back(DeleteGlobalParameter{gone.parameter->name});
+    if (const auto name = NameInMirror(gone.parameter->name))
+      steps_.emplace_back(DeleteGlobalParameter{*name});
   }
   template <typename Local>
   void operator()(const Local&) const {}
@@ -215,7 +226,11 @@ class Differences {
         AddPut(user, &steps_);
     });
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
-                     [this](const auto& each) { steps_.emplace_back(PutGlobalParameter{each}); });
+                     [this](const auto& each) {
+                       if (!IsLocalParameter(each.name))
+                         steps_.emplace_back(PutGlobalParameter{each});
+                     });
+    PutFederationName();
     const VhostContent nothing;
     for (const auto& [name, wanted] : wanted_.vhosts()) {
       const VhostContent* const own = own_.FindVhost(name);
@@ -226,6 +241,17 @@ class Differences {
   }
 
  private:
+  void PutFederationName() {
+    const auto& wanted = wanted_.global_parameters();
+    auto name = wanted.find(kFederationNameParameter);
+    if (name == wanted.end()) name = wanted.find(kSourceNameParameter);
+    if (name == wanted.end()) return;
+    const auto own = own_.global_parameters().find(kFederationNameParameter);
+    if (own == own_.global_parameters().end() ||
+        own->second->value_json != name->second->value_json)
+      steps_.emplace_back(PutGlobalParameter{{kFederationNameParameter, name->second->value_json}});
+  }
+
   std::optional<CopyOf> InStandby(const Queue& wanted) const {
     if (!wanted.copy_of) return std::nullopt;
     return CopyOf{.source = wanted.copy_of->source, .origin = site_.origin};

@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/testing/random_command.h"
 #include "replication/transport/hello.h"
@@ -162,6 +163,21 @@ TEST_F(MirrorTest, KeptUserAndLocalParametersStay) {
   Follow();
   EXPECT_EQ((*catalog_.state().FindUser("local"))->tags, own.tags);
   EXPECT_EQ(catalog_.state().global_parameters().at("cluster_name")->value_json, "\"b\"");
+}
+
+TEST_F(MirrorTest, TheFederationNameIsThatOfTheSourceOrOfItsPredecessor) {
+  const auto name = [this] {
+    Follow();
+    return catalog_.state().global_parameters().at(kFederationNameParameter)->value_json;
+  };
+  InSource(PutGlobalParameter{{"cluster_name", R"("a")"}});
+  EXPECT_EQ(name(), R"("a")");
+  InSource(PutGlobalParameter{{kFederationNameParameter, R"("former")"}});
+  InSource(PutGlobalParameter{{"cluster_name", R"("renamed")"}});
+  EXPECT_EQ(name(), R"("former")");
+  InSource(DeleteGlobalParameter{kFederationNameParameter});
+  EXPECT_EQ(name(), R"("renamed")");
+  EXPECT_EQ(catalog_.state().global_parameters().size(), 1u);
 }
 
 }  // namespace

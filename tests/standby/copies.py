@@ -1,5 +1,7 @@
 """What a standby copies, and the state of its queues after a promotion."""
 
+import contextlib
+import json
 import struct
 import time
 import unittest
@@ -10,6 +12,7 @@ from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.stream_client import FIRST, u16, u64
 from tests.harness.waiting import await_that
+from tests.harness.warren import Node
 from tests.standby.clients import (QUORUM, STREAM, accepts_connections, ask, bodies_of, consume, declare, lengths,
                                    numbers, publish, set_policy, table, take)
 
@@ -211,6 +214,26 @@ class CopyTest(unittest.TestCase):
                 self.assertEqual((running(sites.active), running(sites.standby)), (["s"], []))
                 promote()
         self.assertEqual(bodies_of(take(sites.active, "out")), numbers(30))
+
+    def test_an_exchange_link_continues_with_its_upstream_queue_after_each_promotion(self):
+        sites, far = self.enterContext(Sites()), self.enterContext(Node("far"))
+        declare(sites.east, "news", QUORUM)
+        with contextlib.closing(sites.east.node.client()) as client:
+            ask(client, "queue.bind", {"queue": "news", "exchange": "amq.fanout"})
+        sites.east.node.ctl("set_parameter", "federation-upstream", "far", json.dumps({"uri": far.uri}))
+        sites.east.node.ctl("set_policy", "far", "^amq.fanout$", '{"federation-upstream": "far"}')
+        await_that(lambda: sites.east.node.rows("federation_status", "status") == [{"status": "running"}], "the link runs")
+        for count, promote in enumerate((sites.switchover, sites.switchover, sites.failover), 1):
+            sites.active.node.ctl("pause_upstream", "far")
+            await_that(lambda: not far.rows("list_consumers"), "the link has stopped")
+            with contextlib.closing(far.client()) as client:
+                client.publish("amq.fanout", "", b"one")
+            await_that(lambda: far.rows("list_queues", "messages") == [{"messages": 1}], "the message waits upstream")
+            sites.await_copy()
+            promote()
+            sites.active.node.ctl("resume_upstream", "far")
+            await_that(lambda count=count: lengths(sites.active) == {"news": count}, lambda: far.rows("list_queues"))
+            self.assertEqual(len(far.rows("list_queues")), 1)
 
 
 class AfterFailoverTest(unittest.TestCase):

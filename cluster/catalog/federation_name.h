@@ -1,0 +1,12 @@
+// The cluster name in the upstream queues of exchange links, for a cluster that replaces another.
+//
+// These queues keep messages while no link runs. A promoted standby or a restored cluster has a
+// name of its own, but must continue with the queues of its source.
+#pragma once
+
+namespace warren::cluster {
+
+// A global parameter with a JSON string. If it is not set, the links use the cluster's own name.
+inline constexpr char kFederationNameParameter[] = "internal_federation_name";
+
+}  // namespace warren::cluster
