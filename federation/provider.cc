@@ -99,7 +99,9 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
 void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
   spec->source_objects = link.federation_name;
-  if (link.upstream.keeps_resources) return;
+  // A restored cluster begins with paused links, and the cluster of its backup may still run.
+  const bool may_be_foreign = link.upstream.is_paused && link.federation_name != link.cluster;
+  if (link.upstream.keeps_resources || may_be_foreign) return;
   using Data = std::shared_ptr<const links::LinkData>;
   spec->removal = links::CleanupOf(*spec, [](const Data& data) {
     return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));

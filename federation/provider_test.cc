@@ -195,6 +195,17 @@ TEST_F(FederationProviderTest, AClusterThatHasReplacedAnotherUsesItsUpstreamQueu
   EXPECT_NE(after.source_objects, before.source_objects);
 }
 
+TEST_F(FederationProviderTest, APausedLinkNeverDeletesTheUpstreamQueueOfAnotherCluster) {
+  DeclareExchange("x");
+  Federate({{"federation-upstream", "up"}});
+  Put("up", R"({"uri": "amqp://a", "paused": true})");
+  ASSERT_TRUE(List().front().is_paused);
+  EXPECT_NE(List().front().removal, nullptr);
+  Do(cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("production")"}});
+  EXPECT_EQ(List().front().removal, nullptr);
+  EXPECT_EQ(List().front().retirement, nullptr);
+}
+
 TEST_F(FederationProviderTest, LinksWithinTheClusterHaveThePermissionsOfTheUpstreamsUser) {
   DeclareExchange("x");
   Federate({{"federation-upstream", "up"}});
