@@ -287,7 +287,7 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
     row.set_name(queue->name);
     row.set_size(static_cast<uint32_t>(std::max<size_t>(members.size(), 1)));
     row.set_result(followed.ok() ? "ok" : std::string(followed.message()));
-    if (absl::IsDeadlineExceeded(followed)) result.Update(followed);
+    if (members.empty() || absl::IsDeadlineExceeded(followed)) result.Update(followed);
     if (!done(row)) break;
   }
   return result;

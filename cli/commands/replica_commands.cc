@@ -66,7 +66,7 @@ CommandGroup ReplicaCommands() {
               {.name = "shrink",
                .help =
                    "Remove the replicas of quorum queues and streams from a node. The last replica "
-                   "of a queue stays, and is listed with an error.",
+                   "of a queue stays, and the command then fails.",
                .arguments = {member},
                .options = changes,
                .timeout = absl::Minutes(10),

@@ -80,8 +80,8 @@ HttpResponse ChangeAll(const Context& context, const Request& request, Change ch
           error = "queue '" + queue.name() + "': " + queue.result();
         return true;
       });
-  if (!status.ok()) return Refused(status);
-  return error.empty() ? Empty(204) : BadRequest(error);
+  if (!error.empty() && !absl::IsDeadlineExceeded(status)) return BadRequest(error);
+  return status.ok() ? Empty(204) : Refused(status);
 }
 
 HttpResponse Grow(const Context& context, const Request& request) {

@@ -107,9 +107,7 @@ class ClusterTest(unittest.TestCase):
         self.await_placement("a", "small", "c")
         await_that(lambda: list(self.members("small")) == ["warren@c"], lambda: self.members("small"))
         self.ctl("a", "delete_member", "small", "c", code=69)
-        kept = self.rows("a", "shrink", "c", "--queue-pattern", "^small$", "--errors-only")
-        self.assertEqual([(row["name"], row["size"]) for row in kept], [("small", 1)])
-        self.assertIn("no other member", kept[0]["result"])
+        self.assertIn("queue 'small' has no other member", self.ctl("a", *shrink, code=69))
         self.assertIn("warren@a", self.ctl("a", "add_member", "small", "d", code=65))
 
     def test_a_member_can_lead_as_soon_as_it_was_added(self):
