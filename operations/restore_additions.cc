@@ -6,11 +6,13 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "base/text.h"
 #include "broker/messages/message_position.h"
 #include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/limits.h"
+#include "cluster/parameters/upstream.h"
 
 namespace warren::operations {
 namespace {
@@ -248,6 +250,33 @@ bool MergeLimits(const cluster::VhostContent& vhost, bool replaces, cluster::Set
   return !added.empty();
 }
 
+// Returns a warning for each existing vhost in which existing users lack permissions that the
+// backup has. Their clients would be refused.
+std::vector<std::string> WarnOfPermissions(const cluster::State& state,
+                                           const std::vector<cluster::Step>& wanted) {
+  constexpr size_t kNamedMax = 10;
+  std::map<std::string, std::vector<std::string>> lacking;
+  for (const cluster::Step& step : wanted) {
+    const auto* const put = std::get_if<cluster::PutPermission>(&step);
+    if (put == nullptr || state.FindUser(put->permission.user) == nullptr) continue;
+    const cluster::VhostContent* const vhost = state.FindVhost(put->permission.vhost);
+    if (vhost != nullptr && !vhost->permissions.contains(put->permission.user))
+      lacking[put->permission.vhost].push_back("'" + put->permission.user + "'");
+  }
+  std::vector<std::string> warnings;
+  for (auto& [vhost, users] : lacking) {
+    if (const size_t count = users.size(); count > kNamedMax) {
+      users.resize(kNamedMax);
+      users.push_back(absl::StrCat("and ", count - kNamedMax, " more"));
+    }
+    warnings.push_back(
+        absl::StrCat("vhost '", vhost,
+                     "' existed, so these users have not got their permissions of the backup: ",
+                     absl::StrJoin(users, ", "), "; set_permissions can set them"));
+  }
+  return warnings;
+}
+
 bool HasUpstreams(const cluster::State& state) {
   for (const auto& [name, vhost] : state.vhosts()) {
     for (const auto& [key, parameter] : vhost.parameters) {
@@ -319,6 +348,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const RouteGraph graph(state, wanted, replaces);
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   HoldingPlanner holders(&state);
+  additions.warnings = WarnOfPermissions(state, wanted);
   for (cluster::Step& step : wanted) {
     auto* const limits = std::get_if<cluster::SetVhostLimits>(&step);
     if (const auto* const vhost = limits == nullptr ? nullptr : state.FindVhost(limits->vhost)) {

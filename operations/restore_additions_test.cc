@@ -66,6 +66,19 @@ TEST_F(RestoreAdditionsTest, FirstRestoreIntoAnotherClusterAddsMissingLimits) {
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
 }
 
+TEST_F(RestoreAdditionsTest, PermissionsThatAreLeftOutAreNamed) {
+  Do(cluster::testing::UserOf("app"));
+  const cluster::PutPermission permission{{"app", "/", ".*", ".*", ".*"}};
+  wanted_ = {permission};
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).steps.empty());
+  EXPECT_EQ(
+      Plan(Stages::STAGE_DECLARE, false).warnings,
+      std::vector<std::string>{"vhost '/' existed, so these users have not got their "
+                               "permissions of the backup: 'app'; set_permissions can set them"});
+  Do(permission);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
+}
+
 TEST_F(RestoreAdditionsTest, OnlyANewClusterWithoutUpstreamsGetsTheFederationName) {
   wanted_ = {cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("old")"}}};
   EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).steps, wanted_);
