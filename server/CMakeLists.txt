@@ -121,7 +121,7 @@ warren_test(
 
 warren_program(
   NAME warrend
-  SOURCES main.cc
+  SOURCES grpc_wakeups.cc main.cc
   DEPS
     warren::base_terminal warren::server warren::server_command_line warren::server_config
     warren::server_logging)

@@ -5,6 +5,7 @@ import json
 import os
 import resource
 import socket
+import time
 import unittest
 
 from tests.harness import http_client
@@ -14,6 +15,7 @@ from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
 
 _DESCRIPTORS = 400
+_ATTEMPTS_SECONDS = 2  # A standby tries to connect more often. Nothing shows an attempt that waits.
 _PATIENT = {"handshake_timeout": "5m", "management.tcp.request_timeout": "5m"}
 
 
@@ -136,6 +138,18 @@ class ListenersTest(unittest.TestCase):
             self.node.await_log("listener.accept_failed")
         self.await_service()
         self.await_new_link()
+
+    def test_a_standby_without_descriptors_survives_its_attempts_to_connect(self):
+        self.start_sites()
+        standby = self.sites.west.node
+        self.node.kill()
+        standby.await_log("standby.disconnected")
+        for count in (2, 1, 0):
+            with _with_free_descriptors(standby, count):
+                time.sleep(_ATTEMPTS_SECONDS)
+            standby.check()
+        self.node.start()
+        self.sites.await_copy()
 
     def test_a_port_that_could_not_be_opened_opens_later(self):
         node = self.enterContext(Node(settings={"shards": 8}, metrics=True))  # Each shard has a socket.
