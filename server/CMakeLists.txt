@@ -110,13 +110,13 @@ warren_library(
   NAME server_command_line
   COLD
   EXCEPTIONS
-  SOURCES command_line.cc file_watch.cc process.cc service_notifier.cc
+  SOURCES command_line.cc crash_report.cc file_watch.cc process.cc service_notifier.cc
   UNOPTIMISED .*
-  DEPS warren::base absl::status absl::strings absl::synchronization absl::time CLI11::CLI11)
+  DEPS warren::base absl::status absl::strings absl::symbolize absl::synchronization absl::time CLI11::CLI11)
 
 warren_test(
   NAME server_command_line_tests
-  SOURCES command_line_test.cc file_watch_test.cc process_test.cc service_notifier_test.cc
+  SOURCES command_line_test.cc crash_report_test.cc file_watch_test.cc process_test.cc service_notifier_test.cc
   DEPS warren::server_command_line)
 
 warren_program(

@@ -31,6 +31,7 @@
 #include "server/config/check.h"
 #include "server/config/load.h"
 #include "server/config/print.h"
+#include "server/crash_report.h"
 #include "server/file_watch.h"
 #include "server/logging/audit_log.h"
 #include "server/logging/server_log.h"
@@ -429,6 +430,7 @@ int main(int argc, char** argv) {
     // Disables gRPC's own output. It would write errors of peers to the standard error stream,
     // without our log's limits.
     setenv("GRPC_VERBOSITY", "NONE", 0);
+    warren::server::ReportCrashes(argv[0]);
     const int code = warren::server::Main(argc, argv);
     if (!warren::server::BackgroundCalls::IsAnyRunning()) return code;
     std::fflush(nullptr);
