@@ -43,6 +43,7 @@ warren_library(
     node/client_gate.cc
     node/client_ports.cc
     node/data_directory.cc
+    node/directory_origin.cc
     node/link_events.cc
     node/loop_heartbeats.cc
     node/node_host.cc
@@ -87,7 +88,7 @@ warren_library(
     sites/standby_mark.cc
     sites/stream_link.cc
   UNOPTIMISED
-    admin/.* node/data_directory.cc node/preflight.cc node/translate.cc cluster/formation.cc cluster/join_.*
+    admin/.* node/d.* node/preflight.cc node/translate.cc cluster/formation.cc cluster/join_.*
     cluster/new_node.cc cluster/peers_file.cc cluster/pending_reset.cc cluster/recovery_files.cc cluster/seed.*
   # These handle each message of a backup or a restore, or each row of a list.
   EXCEPT

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/messages/restart_salt.h"
 #include "protocols/amqp091/channel.h"
 
 namespace warren::broker::amqp091 {
@@ -16,12 +17,13 @@ std::optional<PositionWriter> PositionsFor(const Consumer* consumer,
   if (consumer == nullptr || !consumer->options().wants_positions) return std::nullopt;
   const cluster::Queue& queue = *consumer->handle()->queue();
   if (!queue.is_durable()) return std::nullopt;
-  const cluster::GlobalParameter* const history =
-      platform.topology()->FindGlobalParameter(kHistoryParameter);
+  const auto value_of = [&platform](const char* name, size_t bytes_max) {
+    const cluster::GlobalParameter* const found = platform.topology()->FindGlobalParameter(name);
+    return found == nullptr ? std::string() : found->value_json.substr(0, bytes_max);
+  };
   return PositionWriter(
-      absl::StrCat(platform.cluster, "/",
-                   history == nullptr ? "" : history->value_json.substr(0, kHistoryBytesMax), "/",
-                   queue.group.value()),
+      absl::StrCat(platform.cluster, "/", value_of(kHistoryParameter, kHistoryBytesMax),
+                   value_of(kRestartSaltParameter, kRestartSaltBytesMax), "/", queue.group.value()),
       &queue.config);
 }
 

@@ -5,8 +5,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
 
 #include "base/status_macros.h"
+#include "broker/messages/restart_salt.h"
 #include "broker/ports/connection_name.h"
 #include "broker/standalone_transport.h"
 #include "cluster/parameters/migration.h"
@@ -16,6 +18,7 @@
 #include "server/cluster/recovery_files.h"
 #include "server/logging/audit_log.h"
 #include "server/node/data_directory.h"
+#include "server/node/directory_origin.h"
 #include "server/node/planted_bug.h"
 #include "server/node/running_server.h"
 #include "server/node/translate.h"
@@ -130,6 +133,9 @@ absl::Status RunningServer::OpenPorts() {
 
 absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_, *platform_.settings));
+  // The machine's clock has stamped the files.
+  const std::optional<std::string> why_restored =
+      SuspectRestore(config_.node.data_dir, absl::Now());
   WARREN_ASSIGN_OR_RETURN(auto broker_config, BrokerConfigOf(config_, platform_.version));
   if (platform_.audit != nullptr) WARREN_RETURN_IF_ERROR(platform_.audit->Open());
   broker_config.audit = platform_.audit;
@@ -166,7 +172,28 @@ absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));
   if (joining_ != nullptr) joining_->SetBroker(broker_.get());
   if (seed_watch_ != nullptr) seed_watch_->SetBroker(broker_.get());
+  if (why_restored) WARREN_RETURN_IF_ERROR(RenewPositions(*why_restored));
+  if (const absl::Status accepted = AcceptDirectory(config_.node.data_dir); !accepted.ok())
+    platform_.log.Warning("node.origin_not_saved", {{"why", accepted.ToString()}});
   return absl::OkStatus();
+}
+
+// Restored queues give new messages the positions of messages that links have moved already.
+absl::Status RunningServer::RenewPositions(const std::string& why) {
+  platform_.log.Info("node.may_be_restored", {{"why", why}});
+  const cluster::PutGlobalParameter put{
+      {.name = broker::kRestartSaltParameter,
+       .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
+  while (true) {
+    const absl::Status status = broker_->Submit(put);
+    if (!absl::IsUnavailable(status) || !config_.cluster.IsEnabled()) return status;
+    platform_.log.Warning("cluster.start_retried", {{"step", "renewing the positions of messages"},
+                                                    {"why", status.message()}});
+    OpenAdminWhileWaiting(broker_.get());
+    if (restarts_for_reset_)
+      return absl::CancelledError("an operator has stopped waiting for a majority");
+    absl::SleepFor(kTick);
+  }
 }
 
 // Sets the cluster, and how to reach its nodes.

@@ -3,6 +3,7 @@
 import base64
 import collections
 import json
+import shutil
 import tempfile
 
 from tests.harness import certificates, runner
@@ -107,6 +108,19 @@ class PairTest(ShovelTest):
             killed.restart()
         self.publish(self.near, "in", [LAST])
         self.assertEqual(sorted(self.bodies(self.far, "out"), key=int), numbers(3000))
+
+    def test_new_messages_of_a_restored_source_are_no_duplicates(self):
+        self.start()
+        saved = f"{self.enterContext(tempfile.TemporaryDirectory())}/data"
+        self.near.stop()
+        shutil.copytree(self.near.data, saved, ignore=shutil.ignore_patterns("*.sock"))
+        for body in (b"before the restore", b"after the restore"):
+            self.near.start()
+            self.publish(self.near, "in", [body, LAST])
+            self.assertEqual(self.bodies(self.far, "out"), [body])
+            self.near.kill()
+            self.near.wipe()
+            shutil.copytree(saved, self.near.data)
 
     def test_waits_while_the_destination_has_an_alarm(self):
         bodies = numbers(200, size=10_000)

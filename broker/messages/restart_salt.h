@@ -1,0 +1,13 @@
+// The part of a queue's identity that changes when a data directory may have been restored.
+#pragma once
+
+#include <cstddef>
+
+namespace warren::broker {
+
+// A global parameter with a random value. Like kHistoryParameter, it keeps other queues from taking
+// new messages for duplicates. Unlike that one, it does not say that messages were lost.
+inline constexpr char kRestartSaltParameter[] = "internal_restart_salt";
+inline constexpr size_t kRestartSaltBytesMax = 16;
+
+}  // namespace warren::broker

@@ -1,0 +1,49 @@
+#include "server/node/directory_origin.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "absl/time/clock.h"
+#include "gtest/gtest.h"
+
+#include "replication/log/disk/testing/temp_dir.h"
+
+namespace warren::server {
+namespace {
+
+class DirectoryOriginTest : public ::testing::Test {
+ protected:
+  void MakeLog() const {
+    std::filesystem::create_directories(data_ + "/log");
+    std::ofstream(data_ + "/log/segment") << "entries";
+  }
+
+  const log::TempDir folder_;
+  const std::string data_ = std::string(folder_.path()) + "/data";
+};
+
+TEST_F(DirectoryOriginTest, ANewOrJustUsedDirectoryIsNotSuspected) {
+  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+  MakeLog();
+  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));  // Of an older version.
+  ASSERT_TRUE(AcceptDirectory(data_).ok());
+  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+}
+
+TEST_F(DirectoryOriginTest, ACopyIsSuspected) {
+  MakeLog();
+  ASSERT_TRUE(AcceptDirectory(data_).ok());
+  std::filesystem::copy(data_, data_ + "2", std::filesystem::copy_options::recursive);
+  EXPECT_EQ(SuspectRestore(data_ + "2", absl::Now()), "it is a copy");
+}
+
+TEST_F(DirectoryOriginTest, AnOldDirectoryStaysSuspectedUntilItIsAccepted) {
+  MakeLog();
+  EXPECT_TRUE(SuspectRestore(data_, absl::Now() + 2 * kUnusedDirectoryAgeMax));
+  EXPECT_TRUE(SuspectRestore(data_, absl::Now()));
+  ASSERT_TRUE(AcceptDirectory(data_).ok());
+  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+}
+
+}  // namespace
+}  // namespace warren::server
