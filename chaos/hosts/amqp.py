@@ -28,6 +28,7 @@ class Channel(asyncio.Protocol):
     def __init__(self):
         self.on_confirm = None  # (last tag, whether it covers all before, whether accepted)
         self.on_delivery = None  # (tag, redelivered, body)
+        self.keeps_methods, self._delivery = False, None  # For routing_key(); it slows a consumer down.
         self.on_batch = None
         self.ended = asyncio.Event()
         self._transport = None
@@ -60,6 +61,10 @@ class Channel(asyncio.Protocol):
         channel._beat = heartbeat
         loop.call_later(heartbeat, channel._check_heartbeat)
         return channel
+
+    def routing_key(self):
+        """Returns that of the latest delivery. Requires `keeps_methods`."""
+        return wire.decode_method(self._delivery)[1]["routing-key"]
 
     def check(self):
         """Raises Lost if the connection is of no more use."""
@@ -179,6 +184,8 @@ class Channel(asyncio.Protocol):
         if ids == _DELIVER:
             tag, redelivered = _TAG.unpack_from(data, at + 5 + data[at + 4])
             self._content = [ids, tag, redelivered == 1, 0, []]
+            if self.keeps_methods:
+                self._delivery = bytes(data[at:end])
         elif ids == _GET_OK:
             tag, redelivered = _TAG.unpack_from(data, at + 4)
             self._content = [ids, tag, redelivered == 1, 0, []]

@@ -35,7 +35,7 @@ class CommandsTest(unittest.TestCase):
 def _rounds(seed, count):
     generator, pairs, steps = random.Random(seed), plan.Pairs(list(ACTIONS.values())), []
     for number in range(count):
-        steps.append(plan.draw_round(number, generator, list(ACTIONS.values()), pairs))
+        steps.append(plan.draw_round(number, generator, list(ACTIONS.values()), pairs, "loss" if number else "upgrade"))
         pairs.add([(step.action, step.at, step.at + ACTIONS[step.action].lasts) for step in steps[-1]])
     return steps, pairs
 
@@ -113,13 +113,24 @@ class RulesTest(unittest.TestCase):
         self.history.may_double = False
         self.assertEqual(self.broken(), {"duplicated": 1})
 
+    def test_a_purge_without_its_effect_is_a_false_status(self):
+        self.history.receive(self.confirm("scratch"), 0, 1)
+        self.history.purged["scratch"] = time.time()
+        self.assertEqual(self.broken(), {"false_status": 1})
+
+    def test_only_a_queue_that_has_gone_back_may_change_its_order(self):
+        self.history.go_back(["clicks"])
+        for queue in ("clicks", "orders"):
+            self.history.fault("disordered", f"{self.history.open_stream(queue, queue).name(0)} came after message 1")
+        self.assertEqual(self.broken(), {"disordered": 1})
+
     def test_a_command_without_its_effect_is_a_false_status(self):
         self.history.expected_definitions = {"kept": (True, "a"), "missing": (True, "b"), "left": (False, "c")}
         judge.judge_definitions(self.history, {"users": ["kept", "left"]})
         self.assertEqual([text[1] for text in self.history.problems["false_status"]], ["b", "c"])
 
     def test_a_claim_is_false_after_a_minute_without_progress(self):
-        claim = judge.Claim("all is well")
+        claim = judge.Claim("test", "all is well")
         looks = ((True, 0, 100), (True, 0, 150), (False, 0, 155), (True, 0, 170), (True, 200, 240), (True, 200, 261))
         self.assertEqual([bool(claim.judge(holds, {"q": at}, now)) for holds, at, now in looks], [False] * 5 + [True])
 

@@ -314,6 +314,11 @@ class Node(Member):
         with open(self._box / "warren.conf", "a", encoding="utf-8") as file:
             file.writelines(f"{key} = {value}\n" for key, value in settings.items())
 
+    def unconfigure(self, key):
+        """Removes a setting, from the next start."""
+        path = self._box / "warren.conf"
+        path.write_text("".join(line for line in path.read_text().splitlines(True) if not line.startswith(f"{key} =")))
+
     def use(self, programs):
         """Starts the node with the programs of another folder from now on."""
         self._programs = pathlib.Path(programs).resolve()

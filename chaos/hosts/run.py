@@ -72,6 +72,8 @@ def parse(arguments):
                      help="repeats the choices of a run: order and targets of faults; default: a new one")
     run.add_argument("--shorten-for", type=_duration, default=600, metavar="TIME",
                      help="after a failure of `everything`, try for this time to repeat it with fewer steps; default: 10m")
+    run.add_argument("--keep-going", action="store_true",
+                     help="let `everything` continue after a round that breaks a rule, as long as the clusters recover")
     run.add_argument("--repeat", type=int, default=1, metavar="TIMES", help="run each scenario so often")
     run.add_argument("--report", metavar="FOLDER",
                      help="write index.html, report.json, junit.xml and the logs of failed scenarios there")

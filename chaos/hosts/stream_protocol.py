@@ -15,6 +15,7 @@ PLUGIN = "warren.plugins.rabbitmq_stream"  # The setting that enables the protoc
 _CREATE, _METADATA = 13, 15
 _PEER_PROPERTIES, _SASL_HANDSHAKE, _SASL_AUTHENTICATE, _TUNE, _OPEN = range(17, 22)
 _HEARTBEAT, _STATS = 23, 28
+_STORE_OFFSET = 10
 _RESPONSE = 0x8000
 _OK = b"\0\1"
 _AT_OFFSET = 4
@@ -139,6 +140,9 @@ class Connection:
         entries = (struct.pack(">QI4sI", number, len(body) + 8, _DATA_SECTION, len(body)) + body
                    for number, body in messages)
         self._send(_PUBLISH, b"\0" + _SIZE.pack(len(messages)) + b"".join(entries))
+
+    def store_offset(self, stream, reference, offset):
+        self._send(_STORE_OFFSET, _string(reference) + _string(stream) + struct.pack(">Q", offset))
 
     async def subscribe(self, stream, offset):
         await self._ask(_SUBSCRIBE, b"\0" + _string(stream) + struct.pack(">HQH", _AT_OFFSET, offset, _CREDITS))

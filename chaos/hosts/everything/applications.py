@@ -1,6 +1,7 @@
 """Clients that behave like applications: they reconnect at once, to any node of both sites, and declare at each start."""
 
 import asyncio
+import collections
 import contextlib
 import random
 import time
@@ -14,8 +15,10 @@ from chaos.hosts.loads import streams
 from tests.harness.amqp import wire
 
 _RATE = 5  # Messages per second of each publisher.
-_PREFETCH = 10
+_PREFETCHES = (1, 2, 10)
+_WORK_SECONDS = 0.25  # Until a consumer acknowledges a message, so that it always has some.
 _REJECTS_ONE_IN = 5
+_READS_WITHIN = 120  # Seconds; longer than any fault.
 _STOMP_PORT = 61613
 
 
@@ -37,6 +40,20 @@ async def declare(channel, flow):
                               "queue.declare-ok")
     await channel.ask("queue.bind", {"queue": flow.queue, "exchange": exchange, "routing-key": f"*.{flow.queue}.#"},
                       "queue.bind-ok")
+
+
+def declare_all(operator, queues):
+    """Declares these flows at the active site, from the thread of a step. Returns whether that has succeeded."""
+    async def declare_each():
+        server = operator.random.choice(operator.installation.active.nodes).server
+        with contextlib.closing(await connect(server)) as channel:
+            for queue in queues:
+                await declare(channel, FLOWS[queue])
+        return True
+
+    with contextlib.suppress(amqp.Lost):
+        return operator.call(declare_each())
+    return False
 
 
 class _Publisher(clients.Publisher):
@@ -121,7 +138,7 @@ class _Consumer(clients.Worker):
     def __init__(self, nodes, number, ledger, flow, rejected):
         super().__init__(nodes, number)
         self._ledger, self._flow, self._rejected = ledger, flow, rejected
-        self.pauses = not flow.consumers
+        self.pauses, self.hurries = not flow.consumers, False
 
     async def connect(self, server):
         return await connect(server, "/" if self._flow.link == "out" else VHOST)
@@ -129,25 +146,36 @@ class _Consumer(clients.Worker):
     async def work(self, channel):
         flow, consumes = self._flow, not self.pauses
         await declare(channel, flow)
-        reception = Reception(self._ledger, flow.queue, _PREFETCH, is_exact=not flow.link and not flow.rejects_to)
+        prefetch = random.choice(_PREFETCHES) if flow.consumers else _PREFETCHES[-1]
+        reception = Reception(self._ledger, flow.queue, prefetch, is_exact=not flow.link and not flow.rejects_to)
+        work = collections.deque()  # Delivery tags.
+
+        def finish_oldest():
+            channel.acknowledge(work.popleft(), multiple=False)
 
         def take(tag, redelivered, body):
+            if (key := channel.routing_key()) != f"shop.{flow.queue}.new" and not flow.rejects_to and flow.link != "out":
+                self._ledger.fault("unexpected", f"a message from '{flow.queue}' has the routing key '{key}'")
             if flow.rejects_to and hash(body) % _REJECTS_ONE_IN == 0 and body not in self._rejected:
                 self._rejected.add(body)
                 channel.write(wire.method_frame(1, "basic.reject", {"delivery-tag": tag, "requeue": False}))
             else:
                 reception.take(tag, redelivered, body)
-                channel.acknowledge(tag, multiple=False)
+                work.append(tag)
+                asyncio.get_running_loop().call_later(0 if self.hurries else _WORK_SECONDS, finish_oldest)
 
         if consumes:
-            channel.on_delivery = take
-            await channel.ask("basic.qos", {"prefetch-count": _PREFETCH}, "basic.qos-ok")
-            await channel.ask("basic.consume", {"queue": flow.queue}, "basic.consume-ok")
+            channel.on_delivery, channel.keeps_methods = take, True
+            await channel.ask("basic.qos", {"prefetch-count": prefetch}, "basic.qos-ok")
+            await channel.ask("basic.consume", {"queue": flow.queue, "consumer-tag": "c"}, "basic.consume-ok")
         # A backlog is read through one connection, so that each repeated message is a second copy.
         restarts_at = time.monotonic() + (random.uniform(2, 20) if flow.consumers or not consumes else float("inf"))
         while not self.stops and self.pauses != consumes and time.monotonic() < restarts_at:
             await asyncio.sleep(0.1)
             channel.check()
+        if consumes and random.random() < 0.5:  # Finishes its work first.
+            await channel.ask("basic.cancel", {"consumer-tag": "c"}, "basic.cancel-ok")
+            await asyncio.sleep(2 * _WORK_SECONDS)
 
 
 class Applications:
@@ -155,7 +183,7 @@ class Applications:
 
     def __init__(self, installation, ledger):
         self._installation, self._ledger = installation, ledger
-        self._publishers, self._late, self._tasks = [], [], []
+        self._publishers, self._consumers, self._late, self._tasks = [], [], [], []
 
     async def start(self):
         sites, remote = self._installation.pair.nodes, self._installation.remote.nodes
@@ -164,7 +192,7 @@ class Applications:
                               "queue.declare-ok")
             for flow in FLOWS.values():
                 await declare(channel, flow)
-        consumers, rejected = [], set()
+        consumers, rejected = self._consumers, set()
         for number, flow in enumerate(FLOWS.values()):
             kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher}[flow.protocol]
             self._publishers.append(kind(remote if flow.link == "in" else sites, number, self._ledger, flow))
@@ -177,8 +205,8 @@ class Applications:
         self._tasks = [asyncio.create_task(worker.run()) for worker in self._publishers + consumers]
 
     async def stop(self):
-        for task in self._tasks:
-            task.cancel()
+        while running := [task for task in self._tasks if task.cancel()]:  # wait_for() can swallow a cancellation.
+            await asyncio.wait(running, timeout=1)
         for result in await asyncio.gather(*self._tasks, return_exceptions=True):
             if isinstance(result, Exception):
                 raise result
@@ -188,20 +216,27 @@ class Applications:
             publisher.pauses = pauses
 
     def read_backlogs(self, reads):
+        for consumer in self._consumers:
+            consumer.hurries = reads
         for consumer in self._late:
             consumer.pauses = not reads
 
     async def read_stream(self):
-        """Receives the stream from its beginning, until it is silent for a second."""
-        ledger, chunks = self._ledger, asyncio.Queue()
+        """Receives the stream from its beginning, until it is silent for a second. Returns the (stream of the ledger,
+        number) of its messages."""
+        ledger, chunks, messages = self._ledger, asyncio.Queue(), set()
         with contextlib.suppress(amqp.Lost, TimeoutError), contextlib.closing(
                 await _connect_to_streams(random.choice(self._installation.active.nodes).server)) as connection:
             connection.on_chunk = lambda _, bodies: chunks.put_nowait(bodies or [b"a damaged chunk"])
             await connection.subscribe("events", 0)
+            connection.store_offset("events", "reader", 1)
             while True:
-                for body in await asyncio.wait_for(chunks.get(), 1):
-                    if (found := ledger.find("events", body)) and not found[0].received_at[found[1]]:
-                        ledger.receive(*found[:2], ledger.now())
+                found = (ledger.find("events", body) for body in await asyncio.wait_for(chunks.get(), 1))
+                for stream, number, _ in filter(None, found):
+                    messages.add((stream, number))
+                    if not stream.received_at[number]:
+                        ledger.receive(stream, number, ledger.now())
+        return messages
 
 
 async def read_all(node, queue):
@@ -211,7 +246,8 @@ async def read_all(node, queue):
         bodies = []
         channel.on_delivery = lambda _tag, _redelivered, body: bodies.append(body)
         await channel.ask("basic.consume", {"queue": queue}, "basic.consume-ok")
-        while len(bodies) < count:
+        end = time.monotonic() + _READS_WITHIN
+        while len(bodies) < count and time.monotonic() < end:
             await asyncio.sleep(0.05)
             channel.check()
         return bodies

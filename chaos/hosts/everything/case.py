@@ -3,6 +3,7 @@
 import asyncio
 import concurrent.futures
 import contextlib
+import dataclasses
 import itertools
 import pathlib
 import random
@@ -13,7 +14,7 @@ import threading
 import time
 
 from chaos.hosts import amqp
-from chaos.hosts.everything import commands, disturbances, flows, judge, plan  # noqa: F401; disturbances adds actions.
+from chaos.hosts.everything import commands, disturbances, flows, judge, plan, promises  # noqa: F401; the first two add actions.
 from chaos.hosts.everything.applications import Applications
 from chaos.hosts.everything.history import History, clock
 from chaos.hosts.everything.installation import VHOST, Installation, Settings, ask
@@ -26,6 +27,7 @@ from chaos.hosts.trial import Verdict
 _LASTS = 1500  # Seconds, unless --for is given.
 _RECOVERS_WITHIN = 150
 _QUIET = 30  # Seconds without a message, after which the missing ones are lost. Longer while a queue has some.
+_STREAM_KEEPS = 25 * 60  # Seconds; less than its retention.
 _THREADS = 100
 _CHECKS = {
     "lost": "Confirmed messages that were never delivered, and that no exception covers.",
@@ -45,6 +47,7 @@ class _Run:
     def __init__(self, installation, known_commands, pairs, diary):
         """`diary` is a file for the steps of the operator."""
         self.installation, self.history, self.chores = installation, History(), []
+        self.promises = []  # That steps could not try during their faults.
         self.steps, self._diary, self._has_ended = [], diary, threading.Event()
         self._known_commands, self._pairs = known_commands, pairs
         self._applications = Applications(installation, self.history)
@@ -64,7 +67,7 @@ class _Run:
         """Runs a client on the event loop, for another thread."""
         return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result()
 
-    async def play(self, rounds):
+    async def play(self, rounds, keeps_going):
         self._loop = asyncio.get_running_loop()
         self._loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(_THREADS))
         try:
@@ -74,8 +77,13 @@ class _Run:
         try:
             for steps in rounds:
                 self.steps += steps
+                problems = self.history.problems
+                known = {check: len(problems[check]) for check in _CHECKS}
                 await self._play_round(steps)
-                if any(self.history.problems.values()):
+                for check, count in known.items():
+                    if new := problems[check][count:]:
+                        print(f"everything: round {steps[0].round}: {check}: {len(new)}, such as {new[0]:.300}", file=sys.stderr)
+                if problems["unrecovered"] or any(problems.values()) and not keeps_going:
                     break
         finally:
             self._has_ended.set()
@@ -87,7 +95,8 @@ class _Run:
         for words in (("add_vhost", VHOST), *flows.definitions(installation.remote[0])):
             await asyncio.to_thread(insist, *words)
         if "list_vhost_quotas" in self._known_commands:
-            await asyncio.to_thread(insist, "set_vhost_limits", flows.QUOTAS)
+            set_quotas = self._operator.later if installation.is_old else insist
+            await asyncio.to_thread(set_quotas, "set_vhost_limits", flows.QUOTAS)
         await self._applications.start()
         await await_that(lambda: ask(installation.active.nodes, "federation_status", "status") == [{"status": "running"}],
                          "the federation link runs", every=0.5)
@@ -104,7 +113,7 @@ class _Run:
         try:
             now = time.monotonic()
             await asyncio.gather(*(asyncio.to_thread(self._play_step, step, now, spans) for step in steps))
-            obstacle = await asyncio.to_thread(self._recover)
+            obstacle = await asyncio.to_thread(self._recover) or await asyncio.to_thread(self._try_promise, steps[0].seed)
         finally:
             watching.cancel()
             with contextlib.suppress(asyncio.CancelledError):
@@ -113,8 +122,9 @@ class _Run:
         if obstacle := obstacle or await self._drain():
             history.problems["unrecovered"].append(obstacle)
         else:
-            judge.judge_messages(history, discarded, await self._ask("balance"))
-            judge.judge_definitions(history, await asyncio.to_thread(self.installation.active[0].ctl, "export_definitions", "-"))
+            judge.judge_messages(history, discarded, None if self.installation.is_old else await self._ask("balance"))
+            judge.judge_definitions(history, await self._ask("export_definitions", "-"))
+        self.installation.is_old = False
         history.problems["crashed"] += [node.name for node in self.installation.nodes if node.crashed()]
         print(f"everything: round {steps[0].round} took {time.monotonic() - began:.0f} s; {self._pairs.percent} % of all "
               f"pairs have met; acknowledged {history.counts['acknowledged']:,}", file=sys.stderr)
@@ -160,27 +170,40 @@ class _Run:
             self.sleep(1)
         return obstacle
 
+    def _try_promise(self, seed):
+        """Requires: the service is restored. Returns what is wrong afterwards, as _recover() does."""
+        for promise in (*self.promises, random.Random(seed).choice(promises.PROMISES)):
+            self._operator.note(f"tries whether {promise.__name__.replace('_', ' ')}")
+            if broken := promise(self._operator):
+                self.history.problems["false_status"].append(broken)
+        self.promises = []
+        return self._recover()
+
     async def _drain(self):
         """Receives all messages. Returns a text if a queue keeps some."""
         history, applications = self.history, self._applications
         applications.pause_publishers(True)
         applications.read_backlogs(True)
         received, quiet_since, filled = None, None, {}
+        unread = {(stream, number) for stream, number, _ in history.confirmed_since(time.time() - _STREAM_KEEPS)}
+        unread &= history.in_stream
         while received != history.counts["received"] or time.monotonic() < quiet_since + _QUIET * (4 if filled else 1):
             if received != history.counts["received"]:
                 received, quiet_since = history.counts["received"], time.monotonic()
             await asyncio.to_thread(self._operator.attempt, self.installation.active[0], ("redrive", "mails.failed"))
-            await applications.read_stream()
+            unread -= (read := await applications.read_stream())
+            history.in_stream |= read
             filled = {row["name"]: row.get("messages") for row in await self._ask("list_queues", "name", "messages")
                       if row.get("messages") != 0 and row["name"] != "events"
                       and (row["name"] in flows.FLOWS or row["name"] in flows.DEAD_LETTER_QUEUES)}
-            if not filled and history.owed().keys() <= {"prices"}:
+            if not filled and not unread and history.owed().keys() <= {"prices"}:
                 break
         applications.read_backlogs(False)
+        history.problems["lost"] += sorted(f"{stream.name(number)} is no longer in the stream" for stream, number in unread)
         return f"these queues keep messages: {filled}" if filled else None
 
 
-def _play(programs, settings, rounds_of, logs=None):
+def _play(programs, settings, rounds_of, logs=None, keeps_going=False):
     """rounds_of(actions, pairs) yields the steps of each round. Returns the ended _Run and the Pairs."""
     known = commands.summaries(subprocess.run([pathlib.Path(programs, "warrenctl"), "help"], capture_output=True,
                                               text=True, check=True).stdout)
@@ -193,10 +216,12 @@ def _play(programs, settings, rounds_of, logs=None):
         diary = stack.enter_context(open(logs / "operator.log", "w", encoding="utf-8", buffering=1))
         run = _Run(Installation(stack, folder, programs, settings), known, pairs, diary)
         try:
-            asyncio.run(run.play(rounds_of(actions, pairs)))
+            asyncio.run(run.play(rounds_of(actions, pairs), keeps_going))
         except GaveUp as why:
             run.history.problems["unrecovered"].append(str(why))
         finally:
+            (logs / "pairs.txt").write_text(pairs.to_text())
+            run.installation.save_output_of_backup(logs)
             for node in run.installation.nodes:
                 node.save_log(logs)
     return run, pairs
@@ -219,6 +244,7 @@ def _outcome(run, pairs, scenario_lines):
                                 scenario_lines, "The steps that have led to the failure."))
     totals = {**{check: len(history.problems[check]) for check in _CHECKS}, "pairs_percent": pairs.percent,
               "steps": len(run.steps), "acknowledged": history.counts["acknowledged"],
+              **{f"claims.{name}": count for name, count in history.claims.items()},
               **{f"excused.{name.replace(' ', '_')}": count for name, count in history.excused.items()}}
     return Outcome({}, verdicts, {f"everything.{name}": count for name, count in totals.items()})
 
@@ -236,9 +262,10 @@ def everything(programs, lasts, seed, options):
     def rounds(actions, pairs):
         end = time.monotonic() + lasts
         for number in itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(1)):
-            yield plan.draw_round(number, generator, actions, pairs)
+            yield plan.draw_round(number, generator, actions, pairs,
+                                  "upgrade" if settings.upgrades and number == 1 else "loss")
 
-    run, pairs = _play(programs, settings, rounds, _logs(options, f"everything-{seed}"))
+    run, pairs = _play(programs, settings, rounds, _logs(options, f"everything-{seed}"), options.keep_going)
     if not _broken(run):
         return _outcome(run, pairs, [])
     end = time.monotonic() + options.shorten_for
@@ -247,9 +274,13 @@ def everything(programs, lasts, seed, options):
         if time.monotonic() >= end:
             return None
         print(f"everything: {sorted(_broken(run))} after {len(run.steps)} steps; tries {len(steps)} of them", file=sys.stderr)
-        return bool(_broken(_play(programs, settings, _rounds(steps))[0]) & _broken(run))
+        return bool(_broken(_play(programs, settings_for(steps), _rounds(steps))[0]) & _broken(run))
 
-    return _outcome(run, pairs, plan.to_text(settings, plan.shorten(run.steps, fails) if run.steps else []).splitlines())
+    def settings_for(steps):
+        return dataclasses.replace(settings, upgrades=any(step.action == "upgrade" for step in steps))
+
+    shortest = plan.shorten(run.steps, fails) if run.steps else []
+    return _outcome(run, pairs, plan.to_text(settings_for(shortest), shortest).splitlines())
 
 
 everything.lasts = _LASTS

@@ -1,10 +1,9 @@
 """The actions that consist of a few commands, and the commands that no action runs."""
 
-import contextlib
 import json
 import re
+import time
 
-from chaos.hosts import amqp
 from chaos.hosts.everything import applications, flows
 from chaos.hosts.everything.operator import ACTIONS, action
 from chaos.hosts.nodes import ADMINISTRATOR
@@ -172,25 +171,19 @@ def tracing(operator):
 # ---- Queues and their clients
 
 
-@action("command", "purge_queue")
-def purge(operator):
-    """A purge that has failed may still take effect later in the round."""
-    excuse = operator.history.excuse("removed", ["scratch"])
-    if operator.run("purge_queue", "scratch"):
-        excuse.end()
-
-
-@action("command", "delete_queue")
-def delete_queue(operator):
-    async def declare():
-        with contextlib.closing(await applications.connect(operator.node().server)) as channel:
-            await applications.declare(channel, flows.FLOWS["scratch"])
-
-    excuse = operator.history.excuse("removed", ["scratch"])
-    if operator.run("delete_queue", "scratch"):
-        with contextlib.suppress(amqp.Lost):
-            operator.call(declare())
+def _empty_scratch(operator, command):
+    """A command that has failed may still take effect later in the round."""
+    excuse, began = operator.history.excuse("removed", ["scratch"]), time.time()
+    if operator.run(command, "scratch"):
+        operator.history.purged["scratch"] = began
+        if command == "purge_queue" or applications.declare_all(operator, ["scratch"]):
             excuse.end()
+    elif not operator.may_have_acted:
+        excuse.withdraw()
+
+
+action("command", "purge_queue", name="purge")(lambda operator: _empty_scratch(operator, "purge_queue"))
+action("command", "delete_queue", name="delete-queue")(lambda operator: _empty_scratch(operator, "delete_queue"))
 
 
 @action("command", "change_queue_type")

@@ -4,15 +4,14 @@ import contextlib
 import time
 import types
 
-from chaos.hosts import amqp, plugins
-from chaos.hosts.everything import applications, flows
-from chaos.hosts.everything.installation import VHOST, SiteNetwork, ask
-from chaos.hosts.everything.operator import action
+from chaos.hosts import plugins
+from chaos.hosts.everything import applications, flows, judge, promises
+from chaos.hosts.everything.installation import PROTOCOL_MAX, VHOST, SiteNetwork, ask
+from chaos.hosts.everything.operator import GaveUp, action
 from chaos.hosts.nemesis import Injection
 from chaos.hosts.nodes import Node
 from chaos.hosts.record import Fault, Record
 
-_LONG_FAULT = 75  # Seconds; longer than `doctor` may need.
 _WHOLE_NODE = ("processes", "disks", "roles")
 
 # ---- Faults
@@ -33,7 +32,8 @@ class _FaultyCluster:
 
 
 def _duration(random):
-    return _LONG_FAULT if random.random() < 0.015 else random.uniform(1, 8)
+    """A few faults last longer than a status may be old."""
+    return random.choices((random.uniform(1, 8), judge.CHECK_SECONDS + 15, judge.STATUS_SECONDS + 15), (94, 4.5, 1.5))[0]
 
 
 def _inject(operator, kind, site, **given):
@@ -100,15 +100,26 @@ def third_cluster_fails(operator):
 # ---- Procedures that lose nothing
 
 
-@action("procedure", "prepare_to_stop", "stop", "revive", lanes=("processes",), lasts=12)
-def rolling_restart(operator):
-    for node in operator.site().nodes:
+def _restart(operator, nodes):
+    for node in nodes:
         operator.run("prepare_to_stop", node=node)
         operator.run("stop", node=node)
         node.stop()
+        node.unconfigure(PROTOCOL_MAX)
         node.start()
         operator.attempt(node, ("await_startup",))
         operator.undo("revive", node=node)
+
+
+@action("procedure", "prepare_to_stop", "stop", "revive", lanes=("processes",), lasts=12)
+def rolling_restart(operator):
+    _restart(operator, operator.site().nodes)
+
+
+@action("upgrade", "prepare_to_stop", "stop", "revive", lanes=("processes",), lasts=24)
+def upgrade(operator):
+    """The standby comes first, unless the operator is at the wrong site."""
+    _restart(operator, operator.site("standby").nodes + operator.site().nodes)
 
 
 @action("procedure", "standby", lanes=("roles",), lasts=4)
@@ -120,32 +131,25 @@ def switchover(operator):
 @action("procedure", "backup", "restore", "delete_queue", lasts=4)
 def restore_drill(operator):
     """A backup that is verified must have the messages that were confirmed before it began."""
-    folder, name, history = operator.installation.folder / operator.unique(), operator.unique(), operator.history
+    folder, history = operator.installation.folder / operator.unique(), operator.history
     began = time.time()
     if operator.site() is not operator.installation.active or not operator.run("backup", folder):
         return
     if operator.attempt(operator.node(), ("verify_backup", folder)) is None:
         history.problems["false_status"].append(f"`backup` has succeeded, but `verify_backup` fails for {folder.name}")
         return
-    restore = ("restore", folder, "--queue", "archive", "--as", name)
-    if not operator.run(*restore):
-        operator.insist(*restore, unless=lambda: _is_complete(operator, name))
-    with contextlib.suppress(amqp.Lost):
-        lacking = operator.call(_lacking(operator, name, began))
-        if lacking and not history.has_gone_back:
-            history.problems["false_status"].append(f"a verified backup lacks {len(lacking)} messages, such as {lacking[0]}")
-    operator.run("delete_queue", name)
 
+    def a_verified_backup_has_all_messages(trying, run=None):
+        """It may have been made while the queue lacked messages that the recovery has returned."""
+        broken = promises.restore_archive(trying, folder, began, run or trying.insist)
+        return "archive" not in history.gone_back and broken
 
-def _is_complete(operator, queue):
-    return {"name": queue, "state": "running"} in (operator.ask("list_queues", "name", "state") or ())
-
-
-async def _lacking(operator, queue, until):
-    history = operator.history
-    found = {tuple((history.find("archive", body) or ())[:2]) for body in await applications.read_all(operator.node(), queue)}
-    return [stream.name(number) for stream, number, _ in history.waiting_since(history.round_began, until)
-            if stream.queue == "archive" and (stream, number) not in found]
+    try:
+        if broken := a_verified_backup_has_all_messages(operator, operator.run):
+            history.problems["false_status"].append(broken)
+    except GaveUp:
+        operator.try_later(a_verified_backup_has_all_messages)
+        raise
 
 
 # ---- Procedures that lose data
@@ -155,26 +159,41 @@ def _queues(holds=lambda flow: True):
     return [flow.queue for flow in flows.FLOWS.values() if holds(flow)]
 
 
+def _only_on(operator, nodes):
+    """Returns the queues that may have no replica on another node. The operator changes 'moving' at any time."""
+    rows = {row["name"]: row["members"] for row in operator.ask("list_queues", "name", "members") or ()}
+    return _queues(lambda flow: flow.arguments is None
+                   or set(rows.get(flow.queue, ())) <= {node.member for node in nodes})
+
+
 @contextlib.contextmanager
-def _losing(operator, is_affected):
-    """While the block runs, a site loses the queues for which is_affected(flow) holds. If `standby check` succeeds
-    before, the other site must bring back all messages that were confirmed until then."""
-    history, began = operator.history, time.time()
-    if operator.attempt(operator.random.choice(operator.installation.active.nodes), ("standby", "check")) is not None:
+def _losing(operator, site, queues, has_all_definitions=True):
+    """While the block runs, the site loses these queues. If `standby check` succeeds before, the other site must bring
+    back all messages that were confirmed until then. The loss of a standby excuses nothing."""
+    installation, history, began = operator.installation, operator.history, time.time()
+    if operator.attempt(operator.random.choice(installation.active.nodes), ("standby", "check")) is not None:
         history.copied_until = began
-    history.has_gone_back = True
-    excuses = [history.excuse("not copied", _queues(lambda flow: is_affected(flow) and not flow.waits_for_standby),
+        if installation.statuses()[site].get("role") == "standby":
+            queues, has_all_definitions = [], True
+    history.go_back(queues)
+    history.has_lost_definitions |= not has_all_definitions
+    excuses = [history.excuse("not copied", [queue for queue in queues if not flows.FLOWS[queue].waits_for_standby],
                               history.copied_until),
-               history.excuse("in transit", _queues(lambda flow: is_affected(flow) and flow.link == "in"))]
+               history.excuse("in transit", [queue for queue in queues if flows.FLOWS[queue].link == "in"])]
     try:
-        yield
+        yield queues
     finally:
         for excuse in excuses:
             excuse.end()
 
 
-def _has_one_replica(flow):
-    return not flow.is_replicated
+@contextlib.contextmanager
+def _unroutable(operator, queues, has_left):
+    """These queues may leave with their nodes. The excuse ends if they can be declared again after has_left()."""
+    excuse = operator.history.excuse("unroutable", queues, time.time())
+    yield
+    if queues and has_left() and applications.declare_all(operator, queues):
+        excuse.end()
 
 
 def _start_empty(node):
@@ -185,8 +204,9 @@ def _start_empty(node):
 
 @action("loss", lanes=_WHOLE_NODE, lasts=4)
 def empty_disk(operator):
-    with _losing(operator, _has_one_replica):
-        node = operator.node(operator.random.choice(("active", "active", "standby")))
+    site = operator.site(operator.random.choice(("active", "active", "standby")))
+    node = operator.random.choice(site.nodes)
+    with _losing(operator, site, _only_on(operator, [node])):
         operator.note(node.name)
         _start_empty(node)
         operator.pause()
@@ -194,18 +214,20 @@ def empty_disk(operator):
 
 @action("loss", lanes=_WHOLE_NODE, lasts=8)
 def damaged_disk(operator):
-    with _losing(operator, _has_one_replica):
-        excuse = operator.history.excuse("damaged", _queues(_has_one_replica))
-        _inject(operator, "damage", operator.site(), timeout=10, files=operator.random.choice(("log", "all")))
+    site = operator.site()
+    with _losing(operator, site, _queues(lambda flow: not flow.is_replicated)) as queues:
+        excuse = operator.history.excuse("damaged", queues)
+        _inject(operator, "damage", site, timeout=10, files=operator.random.choice(("log", "all")))
         excuse.end()
 
 
 @action("loss", "evacuate", "reset", "force_reset", "forget_cluster_node", "join_cluster", lanes=_WHOLE_NODE, lasts=10)
 def node_leaves(operator):
     """The recovery lets it join again."""
-    node, other = operator.random.sample(operator.site().nodes, 2)
-    operator.history.excuse("unroutable", _queues(_has_one_replica), time.time())
-    with _losing(operator, _has_one_replica):
+    site = operator.site()
+    node, other = operator.random.sample(site.nodes, 2)
+    with (_losing(operator, site, _only_on(operator, [node])) as queues,
+          _unroutable(operator, queues, lambda: _have_left([node], other))):
         way = operator.random.choice((("reset", "--for-good"), ("force_reset",), ("evacuate", "--for-good"), ()))
         if way:
             operator.run(*way, node=node)
@@ -217,26 +239,26 @@ def node_leaves(operator):
         operator.pause()
 
 
+def _have_left(nodes, survivor):
+    members = (ask([survivor], "cluster_status") or {}).get("members")
+    return members and not {each["node"] for each in members} & {node.member for node in nodes}
+
+
 @action("loss", "recover_majority", "resume_voting", lanes=_WHOLE_NODE, lasts=15)
 def majority_is_lost(operator):
     site = operator.site()
     survivor, *lost = operator.random.sample(site.nodes, len(site))
     lost = lost[:len(site) // 2 + 1]
-    operator.history.excuse("unroutable", _queues(), time.time())
-    with _losing(operator, lambda flow: True):
-        for node in lost:
-            node.kill()
-            node.lose_data()
-        words = ("recover_majority", ",".join(node.name for node in lost), "--for-good")
-
-        def is_recovered():
-            members = (ask([survivor], "cluster_status") or {}).get("members")
-            return members and not {each["node"] for each in members} & {node.member for node in lost}
-
+    words = ("recover_majority", ",".join(node.name for node in lost), "--for-good")
+    with _losing(operator, site, _queues(), has_all_definitions=False) as queues:
         try:
-            operator.run(*words, node=survivor)
-            operator.insist(*words, node=survivor, unless=is_recovered)
-            operator.run("resume_voting", node=survivor)
+            with _unroutable(operator, queues, lambda: True):  # The survivor may not know of the latest declarations.
+                for node in lost:
+                    node.kill()
+                    node.lose_data()
+                operator.run(*words, node=survivor)
+                operator.insist(*words, node=survivor, unless=lambda: _have_left(lost, survivor))
+                operator.run("resume_voting", node=survivor)
         finally:
             for node in lost:
                 node.start(after_refusal=True)
@@ -258,25 +280,33 @@ def restored_directories(operator):
 
     restart(Node.save_data)
     operator.pause(5, 10)
-    with _losing(operator, lambda flow: len(nodes) > 1 or _has_one_replica(flow)):
+    with _losing(operator, site, _only_on(operator, nodes), has_all_definitions=len(nodes) == 1):
         restart(Node.restore_data)
         operator.pause()
         if len(nodes) == 1:  # The others refuse it, and advise this.
             restart(lambda _: None)
 
 
+def _go_back(history):
+    history.go_back(flows.FLOWS)
+    history.has_lost_definitions = True
+
+
 @action("loss", "standby", lanes=_WHOLE_NODE, lasts=8)
 def failover(operator):
     """The old site is dead or only unreachable. It returns with its data, so no message may be missing in the end."""
     installation, old = operator.installation, operator.installation.active
-    operator.history.has_gone_back = True
+    _go_back(operator.history)
     with _blocked(operator, installation.pair.links):
         if operator.random.random() < 0.5:
             old.kill(range(len(old)))
         operator.run("standby", "promote", "--force", node=operator.node("standby"))
         operator.pause(3, 8)
         installation.start_stopped_nodes()
-    installation.statuses()
+    operator.pause()
+    if installation.statuses()[old].get("role") == "replaced" and operator.random.random() < 0.5:  # A false alarm.
+        operator.run("standby", "promote", "--force", node=operator.random.choice(old.nodes))
+        installation.statuses()
 
 
 @action("loss", "backup", "delete_vhost", "restore", "resume_shovel", "resume_upstream", lanes=("roles",), lasts=12)
@@ -285,9 +315,9 @@ def vhost_is_deleted(operator):
     history, folder, began = operator.history, operator.installation.folder / operator.unique(), time.time()
     if operator.site() is not operator.installation.active or not operator.run("backup", folder):
         return
-    history.has_gone_back = True
+    _go_back(history)
     excuse = history.excuse("not backed up", _queues(), began)
-    history.excuse("in transit", _queues(lambda flow: flow.link == "in"))  # The link deletes its upstream queue.
+    in_transit = history.excuse("in transit", _queues(lambda flow: flow.link == "in"))  # The link deletes its upstream queue.
     operator.insist("delete_vhost", VHOST,
                     unless=lambda: {"name": VHOST} not in (operator.ask("list_vhosts", "name") or [{"name": VHOST}]))
     excuse.end()
@@ -295,6 +325,9 @@ def vhost_is_deleted(operator):
         operator.insist("restore", folder, "--append", unless=lambda: _is_restored(operator))
     operator.undo("resume_shovel", flows.SHOVEL)
     operator.undo("resume_upstream", flows.UPSTREAM)
+    operator.pause()
+    if operator.ask("federation_status", "status") == [{"status": "running"}]:
+        in_transit.end()
 
 
 def _is_restored(operator):

@@ -58,6 +58,7 @@ FLOWS = {flow.queue: flow for flow in (
     Flow("news", QUORUM, link="in"),
 )}
 DEAD_LETTER_QUEUES = {"jobs.retry": _dead_letters_to("jobs", message_ttl=1000), "mails.failed": QUORUM}
+PERMISSIONS = ("set_permissions", ADMINISTRATOR, ".*", ".*", ".*")
 QUOTAS = json.dumps({"max-stored-bytes": 200 << 20, "max-memory-bytes": 200 << 20})
 
 
@@ -65,7 +66,7 @@ def definitions(remote):
     """Returns the commands that define what clients do not declare. `remote` is the node of the third cluster."""
     uri = f"amqp://{ADMINISTRATOR}:{PASSWORD}@{remote.address}:5672/%2F"
     return [
-        ("set_permissions", ADMINISTRATOR, ".*", ".*", ".*"),
+        PERMISSIONS,
         ("set_policy", "both", "^both-", '{"standby-confirm": "both"}', "--apply-to", "queues"),
         ("set_policy", "mirrored", "^mirrored$", '{"ha-mode": "all"}', "--apply-to", "queues"),
         ("set_policy", "news", "^news$", json.dumps({"federation-upstream": UPSTREAM}), "--apply-to", "exchanges"),

@@ -30,6 +30,9 @@ class Excuse:
     def end(self):
         self.until = time.time()
 
+    def withdraw(self):
+        self.queues = []
+
 
 class History(TimedLedger):
     """Thread safety: the ledger belongs to the event loop. Any thread may add to the lists."""
@@ -39,15 +42,19 @@ class History(TimedLedger):
         self.arrived_at = {}  # Queue -> when a consumer last got a message for the first time.
         self.problems = collections.defaultdict(list)  # Name of a check -> texts.
         self.excused = collections.Counter()  # Exception -> messages.
+        self.claims = collections.Counter()  # Name of a status -> how often it has said that all is well.
+        self.in_stream = set()  # (stream of the ledger, number) of the messages that the stream has had.
         self.begin_round()
 
     def begin_round(self):
         self.round_began = self.copied_until = time.time()
         self.excuses = []
         self.expected_definitions = {}  # A unique text -> (whether the definitions must contain it, the command).
-        self.has_gone_back = False  # A site has lost or replaced data, so messages can repeat, and definitions be missing.
+        self.gone_back = {}  # Queue -> since when it may have lost or replaced data, so that its messages can repeat.
+        self.doubled = []  # (queue, name) of the messages that came again.
+        self.has_lost_definitions = False
+        self.purged = {}  # Queue -> when its last successful purge or deletion began.
         self.may_double = False  # A command has announced that it may add messages twice.
-        self.repeated.clear()
         for kind in ("unexpected", "disordered", "duplicated", "unflagged"):
             del self.counts[kind]
             self.examples[kind].clear()
@@ -55,7 +62,17 @@ class History(TimedLedger):
     def receive(self, stream, number, now):
         if is_first := super().receive(stream, number, now):
             self.arrived_at[stream.queue] = time.time()
+        # If a queue loses a message before its confirm, the node of the publisher stores it again. A standby has both.
+        elif stream.queue not in self.gone_back or 0 < self._confirmed_at[stream][number] < self.gone_back[stream.queue]:
+            self.doubled.append((stream.queue, stream.name(number)))
         return is_first
+
+    def go_back(self, queues):
+        self.gone_back.update(dict.fromkeys(queues, time.time()))
+
+    def fault(self, kind, text):
+        if kind == "unexpected" or not any(f"'{queue}'" in text for queue in self.gone_back):
+            super().fault(kind, text)
 
     def excuse(self, exception, queues, since=0):
         """Returns the Excuse, which lasts until its end() or that of the round."""
@@ -63,12 +80,14 @@ class History(TimedLedger):
         self.excuses.append(Excuse(exception, list(queues), since))
         return self.excuses[-1]
 
-    def waiting_since(self, since, until=math.inf):
-        """Yields (stream, number, time of the confirm) of the messages of this time that were not received."""
+    def confirmed_since(self, since, until=math.inf):
+        """Yields (stream, number, time of the confirm) of the messages of this time."""
         for stream, times in list(self._confirmed_at.items()):
-            for number, at in enumerate(times):
-                if since < at <= until and not stream.received_at[number]:
-                    yield stream, number, at
+            yield from ((stream, number, at) for number, at in enumerate(times) if since < at <= until)
+
+    def waiting_since(self, since, until=math.inf):
+        """The same, for the messages that were not received."""
+        return (each for each in self.confirmed_since(since, until) if not each[0].received_at[each[1]])
 
     def exception_for(self, queue, confirmed_at):
         return next((each.exception for each in self.excuses

@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import pathlib
+import shutil
 import subprocess
 import threading
 
@@ -11,9 +12,12 @@ from chaos.hosts.faults import full_disk
 from chaos.hosts.network import Network
 from chaos.hosts.nodes import Cluster, Machine
 from chaos.hosts.sites import Pair
+from chaos.hosts.size.sizes import timeout_factor
 from tests.harness.waiting import await_that
 
 VHOST = "shop"
+PROTOCOL_MAX = "warren.cluster.protocol_max"
+_OLD_PROTOCOL = 7  # The first one with a standby.
 _QUESTION_SECONDS = 5
 
 
@@ -23,11 +27,13 @@ class Settings:
     shards: int
     partition_handling: str
     tls: bool
+    upgrades: bool = False  # The sites begin with the formats of an old version, and the first round upgrades them.
 
     @classmethod
     def draw(cls, random):
         return cls(random.choice(((3, 3), (3, 3), (4, 3), (5, 3))), random.choice((1, 2, 3, 8, 32, 64)),
-                   random.choice(("pause_minority", "pause_minority", "autoheal", "ignore")), random.random() < 0.5)
+                   random.choice(("pause_minority", "pause_minority", "autoheal", "ignore")), random.random() < 0.5,
+                   random.random() < 0.5)
 
 
 class SiteNetwork:
@@ -75,6 +81,8 @@ class Installation:
         self.pair = Pair(folder, network, programs, {
             **full_disk.SETTINGS, stream_protocol.PLUGIN: "true", "warren.plugins.rabbitmq_stomp": "true",
             "shards": settings.shards, "cluster_partition_handling": settings.partition_handling,
+            "warren.cluster.timeout_factor": timeout_factor(sum(settings.nodes) * settings.shards),
+            **({PROTOCOL_MAX: _OLD_PROTOCOL} if settings.upgrades else {}),
         }, settings.nodes, machine)
         self.sites = self.pair.active, self.pair.standby
         self.remote = Cluster(folder, network, 1, programs, {"shards": 1}, Machine(), hosts - 1)
@@ -84,6 +92,7 @@ class Installation:
         self.backups, self._follower = self.folder / "backups", None
         stack.callback(self._stop_follower)
         self._active = self.sites[0]
+        self.is_old = settings.upgrades  # Until the end of the first round.
 
     async def start(self):
         self.remote.start()
@@ -119,10 +128,17 @@ class Installation:
     def keep_backup_running(self):
         """Restarts the command if it has ended, as a service manager would."""
         if self._follower is None or self._follower.poll() is not None:
-            with open(self.folder / "backup-output", "ab") as output:
+            path = self.folder / "backup-output"
+            is_refused = self._follower and path.read_text().endswith("use the active site\n")  # By an old standby.
+            node = (self.active if is_refused else self.sites[0])[1]
+            with open(path, "ab") as output:
                 self._follower = subprocess.Popen(
-                    ["setpriv", "--pdeathsig", "KILL", *self.sites[0][1].command("backup", self.backups, "--follow")],
+                    ["setpriv", "--pdeathsig", "KILL", *node.command("backup", self.backups, "--follow")],
                     stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+
+    def save_output_of_backup(self, folder):
+        if self._follower is not None:
+            shutil.copyfile(self.folder / "backup-output", folder / "backup.log")
 
     def _stop_follower(self):
         if self._follower is not None:

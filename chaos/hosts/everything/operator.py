@@ -7,9 +7,11 @@ import random
 import subprocess
 import time
 
+from chaos.hosts.everything import flows
 from chaos.hosts.everything.installation import VHOST, ask
 
 MANNERS = {"plain": 6, "twice": 1.5, "interrupted": 1.5, "wrong-site": 1}  # With their weights.
+_REFUSALS = ("no node is running with data directory", "this cluster is not the active site")
 _COMMAND_SECONDS = 15
 _INSISTS_SECONDS = 150  # Longer than any fault.
 
@@ -20,7 +22,8 @@ class Action:
 
     name: str
     play: object  # Takes an Operator.
-    kind: str  # "fault", "command", "procedure", or "loss": a procedure that loses data, at most once in a round.
+    # "fault", "command", "procedure", or one of which a round has at most one: "loss", which loses data, and "upgrade".
+    kind: str
     commands: tuple  # Of warrenctl. The action is left out if the programs lack one.
     lanes: tuple
     lasts: float  # Usual seconds, for the plan.
@@ -47,6 +50,7 @@ class Operator:
     def __init__(self, run, step):
         self.installation, self.history, self.call, self.sleep = run.installation, run.history, run.call, run.sleep
         self.random, self.step, self._run = random.Random(step.seed), step, run
+        self.may_have_acted = False  # A command of this step has not been refused.
 
     def note(self, text):
         self._run.note(f"{self.step.action}: {text}")
@@ -74,12 +78,16 @@ class Operator:
 
     def attempt(self, node, words, killed_after=_COMMAND_SECONDS + 10):
         """Returns the parsed output; None unless the command has succeeded."""
-        done = None
+        done, vhost = None, () if words[0] == "export_definitions" else ("-p", VHOST)
         with contextlib.suppress(subprocess.TimeoutExpired):
-            done = subprocess.run(node.command("-p", VHOST, "--timeout", _COMMAND_SECONDS, *words), capture_output=True,
+            done = subprocess.run(node.command(*vhost, "--timeout", _COMMAND_SECONDS, *words), capture_output=True,
                                   text=True, timeout=killed_after, check=False)
         result = "was interrupted" if done is None else f"ends with {done.returncode} {' '.join(done.stderr.split())}"
         self.note(f"{node.name}: {' '.join(map(str, words))}: {result:.400}")
+        if done is not None and "set_permissions can set them" in done.stderr:
+            self.later(*flows.PERMISSIONS)
+            self.attempt(node, flows.PERMISSIONS)
+        self.may_have_acted |= done is None or not any(text in done.stderr for text in _REFUSALS)
         return json.loads(done.stdout or "{}") if done is not None and done.returncode == 0 else None
 
     def insist(self, *words, node=None, unless=lambda: False):
@@ -95,8 +103,15 @@ class Operator:
 
     def undo(self, *words, node=None):
         """Runs a command that may be repeated. The recovery does that, because an earlier command may still arrive."""
-        self._run.chores.append((node, words))
+        self.later(*words, node=node)
         self.run(*words, node=node)
+
+    def later(self, *words, node=None):
+        """Leaves a command to the recovery, which repeats it until it succeeds."""
+        self._run.chores.append((node, words))
+
+    def try_later(self, promise):
+        self._run.promises.append(promise)
 
     def define(self, text, *words):
         """Runs a command after whose success the definitions must contain this unique text."""

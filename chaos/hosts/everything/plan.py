@@ -29,7 +29,7 @@ class Pairs:
 
     def __init__(self, actions):
         self.possible = {(first.name, second.name) for first, second in itertools.product(actions, repeat=2)
-                         if first.kind != "command" and not first.kind == second.kind == "loss"}
+                         if first.kind != "command" and not {first.kind, second.kind} <= {"loss", "upgrade"}}
         self.met = set()
 
     def of(self, name, at, spans):
@@ -40,13 +40,17 @@ class Pairs:
         for name, begin, _ in spans:
             self.met |= self.of(name, begin, spans)
 
+    def to_text(self):
+        """Returns a line for each pair, so that several runs can be combined."""
+        return "".join(f"{' '.join(pair)} {'met' if pair in self.met else 'open'}\n" for pair in sorted(self.possible))
+
     @property
     def percent(self):
         return 100 * len(self.met) // len(self.possible)
 
 
-def draw_round(number, random, actions, pairs):
-    """Returns steps that prefer the pairs which have not met."""
+def draw_round(number, random, actions, pairs, once="loss"):
+    """Returns steps that prefer the pairs which have not met. `once` is the kind that the round has at most once."""
     steps, spans, planned = [], [], set(pairs.met)
 
     def add(at, kinds):
@@ -70,10 +74,13 @@ def draw_round(number, random, actions, pairs):
         (("fault", "procedure"), _DISTURBANCE_EVERY), (("command",), _COMMAND_EVERY))
         for _ in range(round(_ROUND_SECONDS / every)))
     # Rounds without a loss also judge the order of messages, repetitions and the effects of commands.
-    loss_at = random.uniform(0, _ROUND_SECONDS / 2) if random.random() < 0.65 else _ROUND_SECONDS
+    once_at = random.uniform(0, _ROUND_SECONDS / 2) if random.random() < 0.65 else _ROUND_SECONDS
+    if once == "upgrade":
+        add(0, (once,))
+        once_at = _ROUND_SECONDS
     for at, kinds in slots:
-        if at > loss_at and add(at - 0.01, ("loss",)):
-            loss_at = _ROUND_SECONDS
+        if at > once_at and add(at - 0.01, (once,)):
+            once_at = _ROUND_SECONDS
         add(at, kinds)
     return steps
 

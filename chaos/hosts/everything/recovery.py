@@ -5,6 +5,7 @@ import time
 
 from chaos.hosts.everything.flows import FLOWS
 from chaos.hosts.everything.installation import ask
+from chaos.hosts.everything.judge import diagnose
 
 _OUTAGES = ("queue_unavailable", "no_majority", "second_cluster", "replaced_site")  # Kinds of findings.
 
@@ -88,7 +89,7 @@ class Recovery:
         return None
 
     def _follow_doctor(self):
-        findings = json.loads(self._installation.active[0].attempt("doctor").stdout or "null")
+        findings = diagnose(self._installation.active[0])
         if findings is None:
             return "`doctor` does not answer"
         for finding in findings:
@@ -96,7 +97,7 @@ class Recovery:
                 self._on_active("restore", "--abort")
             elif finding["severity"] != "critical" or finding["kind"] not in _OUTAGES:
                 continue
-            elif "recover_majority" in finding["next_step"] and self._history.has_gone_back:
+            elif "recover_majority" in finding["next_step"] and self._history.gone_back:
                 self._on_active("recover_majority", "--for-good")
             return f"`doctor` reports {finding}"
         return None

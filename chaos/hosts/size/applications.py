@@ -161,8 +161,8 @@ class Crowd:
         self._tasks = [asyncio.create_task(each.run()) for each in self.applications]
 
     async def stop(self):
-        for task in self._tasks:
-            task.cancel()
+        while running := [task for task in self._tasks if task.cancel()]:  # wait_for() can swallow a cancellation.
+            await asyncio.wait(running, timeout=1)
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def absent(self):

@@ -17,6 +17,7 @@ from chaos.hosts.sites import NODES, Pair, Traffic, await_that
 from chaos.hosts.size import browser, knowledge, listings, plan
 from chaos.hosts.size.applications import Crowd
 from chaos.hosts.size.batches import Batches
+from chaos.hosts.size.orders import Orders
 from chaos.hosts.size.sizes import Room, fit, timeout_factor
 from chaos.hosts.size.survey import Survey
 from chaos.hosts.stage import Failed, NotStarted, Outcome
@@ -39,7 +40,7 @@ class Run:
         self.ledgers = [self.ledger]
         self.batches, self.crowd = Batches(pair, self.vhosts, self.ledger), Crowd(pair, self.vhosts, self.ledger)
         self.listings, self.has_balances, self.begun = [], False, time.monotonic()
-        self.pages, self.is_drained = None, False
+        self.pages, self.is_drained, self.doubled = None, False, []
         pair.active.patience = pair.standby.patience = _PATIENCE
 
     def announce(self, what):
@@ -150,7 +151,7 @@ class Run:
             yield
             with self.step(f"receive the messages that were published during the {name}"):
                 await traffic.await_confirms()
-                await traffic.drain()
+                self.doubled += await traffic.drain()
         self.ledgers.append(traffic.ledger)
         await self.pair.active.ctl("clear_policy", name)
 
@@ -186,12 +187,17 @@ class Run:
         await self.adopt_totals(self.vhosts)
 
     async def back_up_and_restore(self):
-        """The large vhost is deleted after the backup. Its applications try to connect during the restore."""
+        """The large vhost is deleted after the backup. Its applications try to connect and to publish during the restore."""
         site, target, vhost = self.pair.active, self.pair.folder / "backup", self.vhosts[0]
-        for words in (("backup", target), ("verify_backup", target), ("delete_vhost", vhost.name),
-                      ("restore", target, "--vhost", vhost.name)):
+        orders = Orders(site, vhost)
+        await orders.declare()
+        for words in (("backup", target), ("verify_backup", target), ("delete_vhost", vhost.name)):
             with self.step(f"warrenctl {words[0]}"):
                 await site.ctl(*words)
+        async with orders.publishing():
+            with self.step("warrenctl restore"):
+                await site.ctl("restore", target, "--vhost", vhost.name)
+        self.ledgers.append(orders.ledger)
         with self.step("resume the restored links"):
             for command, sources in (("resume_shovel", vhost.shovels), ("resume_upstream", vhost.upstreams)):
                 for source in sources:
@@ -210,7 +216,7 @@ class Run:
         totals that remain. They must not have grown."""
         for vhost in vhosts if self.has_balances else ():
             totals = collections.Counter((await self.get(f"/balance/{vhost.name}"))["totals"])
-            if grown := totals - vhost.totals:
+            if grown := totals - vhost.totals - collections.Counter(refused=totals["refused"]):  # Of the orders.
                 self.survey.note_wrong(f"the totals of {vhost.name} have grown by {dict(grown)} without a message")
             vhost.totals = totals
 
@@ -261,6 +267,7 @@ class Run:
         figure("unexpected", AtMost(0), sum(ledger.counts["unexpected"] for ledger in self.ledgers),
                "Messages that were changed, or never published.",
                [each for ledger in self.ledgers for each in ledger.examples["unexpected"]])
+        figure("duplicated", AtMost(0), len(self.doubled), "Messages that a backlog had twice.", self.doubled)
         crashed = [node.name for node in self.pair.nodes if node.crashed()]
         figure("crashed", AtMost(0), len(crashed), "Nodes that have crashed.", crashed)
         figure("seconds", AtMost(_SECONDS_MAX), round(time.monotonic() - self.begun), "The length of the run.")

@@ -114,6 +114,8 @@ _COMMANDS = {line.split()[0]: (line, rows) for line, rows in [
     ("find_message --id absent", []),
 ]}
 _LISTS = re.compile(r"list_\w+ |\w+_status |\w+ +(List|Show|Count|Find) ")
+# Their times count as those of operations: `report` runs eight lists for each vhost, and a search lasts up to five seconds.
+NO_LISTS = ("report", "find_message", "find-message")
 EXIT_CODES = {"doctor": (0, 1)}  # It may warn of the queues that drop messages.
 
 _EXEMPT = {

@@ -7,7 +7,7 @@ import json
 import subprocess
 import time
 
-from chaos.hosts.size.listings import EXIT_CODES
+from chaos.hosts.size.listings import EXIT_CODES, NO_LISTS
 
 Timing = collections.namedtuple("Timing", "seconds what is_list")
 
@@ -49,7 +49,7 @@ class Survey:
             what = f"GET /api{request}" if listing.is_route else " ".join(["warrenctl", *request])
             what += f" on {node.name}, {self.step}"
             try:
-                with self.timed(what, is_list=True):
+                with self.timed(what, is_list=not any(name in listing.text for name in NO_LISTS)):
                     text = self._get(node, request, listing.status) if listing.is_route else self._run(node, request)
                 answer = json.loads(text) if listing.rows else None
             except (_Refused, OSError, http.client.HTTPException, subprocess.TimeoutExpired, ValueError) as trouble:
