@@ -103,14 +103,27 @@ void ExchangeLink::StartTransfer() {
   transfer_->Start();
 }
 
+// A queue with a consumer belongs to another cluster that has the old name.
 void ExchangeLink::Retire() {
+  channels_->ProbeQueue(queue_, [this](bool exists) {
+    if (!exists) return DeleteExchanges([this] { run_->Finish(); });
+    QueueSpec spec(queue_);
+    spec.passive = true;
+    channels_->commands().DeclareQueue(spec, [this](const absl::StatusOr<Reply>& reply) {
+      if (reply.ok() && reply->consumers == 0) return DeleteExchanges([this] { StartTransfer(); });
+      channels_->Fail(
+          absl::StrCat("cannot retire the upstream queue '", queue_, "'"),
+          reply.ok() ? absl::FailedPreconditionError("it has a consumer") : reply.status());
+    });
+  });
+}
+
+void ExchangeLink::DeleteExchanges(LinkChannels::Next next) {
   amqp::client::Channel& commands = channels_->commands();
   commands.DeleteExchange(ExchangeName('A'), {}, nullptr);
   commands.DeleteExchange(
-      ExchangeName('B'), {}, channels_->OrFail("cannot delete the internal exchanges", [this] {
-        channels_->ProbeQueue(queue_,
-                              [this](bool exists) { exists ? StartTransfer() : run_->Finish(); });
-      }));
+      ExchangeName('B'), {},
+      channels_->OrFail("cannot delete the internal exchanges", std::move(next)));
 }
 
 // If a set-up was interrupted, both exchanges exist, and either one may be the one that works. The

@@ -79,6 +79,7 @@ class ExchangeLink final : public links::LinkLogic {
   void SendBinding(const UpstreamBinding& binding);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
   void Retire();
+  void DeleteExchanges(LinkChannels::Next next);
   void BindQueue(LinkChannels::Next next);
   void RestoreBindings();
   void CheckUpstream();

@@ -383,6 +383,13 @@ TEST_F(ExchangeLinkTest, TheQueueOfAFormerClusterNameIsEmptiedAndDeleted) {
   EXPECT_FALSE(HasQueue("federation: x -> west"));
 }
 
+TEST_F(ExchangeLinkTest, AQueueThatAnotherClusterUsesIsNotRetired) {
+  west_.Bind("x", "q", "k");
+  west_.LinkExchange(&east_, "x", {});
+  EXPECT_FALSE(west_.RetireExchangeLink(&east_, "x").run->is_finished);
+  EXPECT_EQ(east_.BindingsFrom("x").size(), 1u);
+}
+
 TEST_F(ExchangeLinkTest, ClustersWithTheSameNameAreReported) {
   auto& link = west_.LinkExchange(&east_, "x", {});
   link.run->Pass(absl::Seconds(4));  // Until its first check.

@@ -30,10 +30,20 @@ LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
 
 void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
   if (is_stopped_) return;
-  specs_ = std::move(specs);
+  const std::vector<LinkSpec> earlier = std::exchange(specs_, std::move(specs));
   cluster_id_ = std::move(cluster_id);
   std::sort(specs_.begin(), specs_.end(),
             [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
+  // On every node, because the link may move before it has run with its new objects.
+  for (const LinkSpec& old : earlier) {
+    const LinkSpec* const spec = old.retirement == nullptr ? nullptr : Find(old.id);
+    if (spec == nullptr || spec->make_logic == nullptr ||
+        spec->source_objects == old.source_objects)
+      continue;
+    cleanups_.push_back(
+        {.spec = *old.retirement,
+         .awaits_link_until = platform_.clock->Now() + old.retirement->retries_for});
+  }
   shared_.clear();
   for (const LinkSpec& spec : specs_) {
     if (!spec.is_node_local && spec.make_logic != nullptr) shared_.push_back(spec.id);
@@ -92,9 +102,6 @@ void LinkSet::StopOutdated() {
     if (spec == nullptr) {
       if (platform_.changed != nullptr) platform_.changed(runner->status(), LinkChange::kDeleted);
       if (old.removal != nullptr) cleanups_.push_back({.spec = *old.removal});
-    } else if (spec->make_logic != nullptr && spec->source_objects != old.source_objects &&
-               old.retirement != nullptr) {
-      cleanups_.push_back({.spec = *old.retirement, .awaits_successor = true});
     }
     Stop(runner);
   }
@@ -127,14 +134,16 @@ void LinkSet::UpdateCleanups() {
         (spec->make_logic == nullptr || spec->source_objects == cleanup.spec.source_objects);
     // Without a majority, this node would not learn that the objects are used again.
     if (!may_run_ || is_used_again) {
-      if (cleanup.runner != nullptr) Stop(cleanup.runner);
-      return true;
+      if (cleanup.runner != nullptr) Stop(std::exchange(cleanup.runner, nullptr));
+      return is_used_again || !cleanup.awaits_link_until;
     }
     if (cleanup.runner != nullptr) return cleanup.runner->HasEnded();
-    const auto successor = runners_.find(id);
-    const bool waits = cleanup.awaits_successor && successor != runners_.end() &&
-                       successor->second->status().state != LinkState::kRunning;
-    if (!waits && !stopping_.contains(id)) cleanup.runner = Start(&cleanup_platform_, cleanup.spec);
+    if (cleanup.awaits_link_until && spec != nullptr) {
+      const auto successor = runners_.find(id);
+      if (successor == runners_.end()) return platform_.clock->Now() > *cleanup.awaits_link_until;
+      if (successor->second->status().state != LinkState::kRunning) return false;
+    }
+    if (!stopping_.contains(id)) cleanup.runner = Start(&cleanup_platform_, cleanup.spec);
     return false;
   });
 }

@@ -4,6 +4,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -54,7 +55,8 @@ class LinkSet {
  private:
   struct Cleanup {
     LinkSpec spec;  // Its `source_objects` are those of the old definition.
-    bool awaits_successor = false;
+    // For a retirement, which starts when this node runs the changed link.
+    std::optional<base::MonotonicTime> awaits_link_until{};
     std::shared_ptr<LinkRunner> runner{};  // Null until it starts.
   };
 

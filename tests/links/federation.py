@@ -209,6 +209,24 @@ class NodesTest(FederationTest):
         nodes[before].ctl("revive")
         await_that(lambda: place() == before, f"the link is back on {before}")
 
+    def test_a_node_that_gets_the_link_after_a_rename_empties_the_old_queue(self):
+        nodes = {node.member: node for node in self.enterContext(Cluster("abc")).values()}
+        first, upstream = nodes["warren@a"], self.start("east")
+        self.exchange(first.client())
+        self.queue(first.client(), exchange="x", queue_type="quorum")
+        first.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
+        first.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+        await_that(lambda: first.rows("federation_status", "status") == [{"status": "running"}], "the link runs")
+        former = nodes.pop(first.rows("federation_status", "node")[0]["node"])
+        other = next(iter(nodes.values()))
+        other.ctl("pause_upstream", "up")
+        await_that(lambda: not upstream.rows("list_consumers"), "the link has stopped")
+        upstream.default_client.publish("x", "k", b"waits")
+        other.ctl("set_cluster_name", "renamed")
+        former.stop()
+        other.ctl("resume_upstream", "up")
+        self.assertEqual(self.get(other.client()).body, b"waits")
+
 
 class RabbitMqTest(FederationTest):
     """With one RabbitMQ for all tests, because it needs seconds to start. It federates exchanges and queues whose names
