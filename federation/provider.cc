@@ -97,18 +97,20 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
 }
 
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
-void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
+void AddCleanups(const FederationLink& link, bool was_in_use, links::LinkSpec* spec) {
   spec->source_objects = link.federation_name;
-  // A restored cluster begins with paused links, and the cluster of its backup may still run.
+  // The cluster of that name may still run.
   const bool may_be_foreign = link.upstream.is_paused && link.federation_name != link.cluster;
   if (link.upstream.keeps_resources || may_be_foreign) return;
   using Data = std::shared_ptr<const links::LinkData>;
-  spec->removal = links::CleanupOf(*spec, [](const Data& data) {
-    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
-  });
   spec->retirement = links::CleanupOf(*spec, [](const Data& data) {
     return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
                                           nullptr, ExchangeLink::Purpose::kRetire);
+  });
+  // A restored cluster begins with paused links, and may have the same name as that of its backup.
+  if (!was_in_use) return;
+  spec->removal = links::CleanupOf(*spec, [](const Data& data) {
+    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
   });
 }
 
@@ -225,6 +227,7 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
     now.features = std::make_shared<UpstreamFeatures>();
   }
   const Upstream& upstream = now.data->upstream;
+  now.was_in_use = !upstream.is_paused || (before != known_.end() && before->second.was_in_use);
   spec.source = {.uris = upstream.uris, .vhost = data->vhost, .user = upstream.user};
   // The destination has no user, so the link has all permissions in this cluster. The link only
   // publishes to the exchange or queue that the policy selects.
@@ -238,7 +241,7 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   spec.make_logic = [features = now.features](const std::shared_ptr<const links::LinkData>& each) {
     return MakeLogic(each, features);
   };
-  if (data->kind == Kind::kExchange) AddCleanups(*data, &spec);
+  if (data->kind == Kind::kExchange) AddCleanups(*data, now.was_in_use, &spec);
   known->emplace(spec.id, std::move(now));
   return spec;
 }

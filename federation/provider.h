@@ -45,6 +45,7 @@ class FederationProvider final : public links::LinkProvider {
   struct Known {
     std::shared_ptr<const FederationLink> data;
     std::shared_ptr<UpstreamFeatures> features;
+    bool was_in_use = false;  // This node has seen the link without a pause.
   };
   struct Listing;
 

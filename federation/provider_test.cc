@@ -199,7 +199,10 @@ TEST_F(FederationProviderTest, APausedLinkNeverDeletesTheUpstreamQueueOfAnotherC
   DeclareExchange("x");
   Federate({{"federation-upstream", "up"}});
   Put("up", R"({"uri": "amqp://a", "paused": true})");
-  ASSERT_TRUE(List().front().is_paused);
+  EXPECT_EQ(List().front().removal, nullptr);
+  Put("up", R"({"uri": "amqp://a"})");
+  ASSERT_FALSE(List().front().is_paused);
+  Put("up", R"({"uri": "amqp://a", "paused": true})");
   EXPECT_NE(List().front().removal, nullptr);
   Do(cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("production")"}});
   EXPECT_EQ(List().front().removal, nullptr);

@@ -277,18 +277,29 @@ std::vector<std::string> WarnOfPermissions(const cluster::State& state,
   return warnings;
 }
 
-bool HasUpstreams(const cluster::State& state) {
-  for (const auto& [name, vhost] : state.vhosts()) {
-    for (const auto& [key, parameter] : vhost.parameters) {
-      if (parameter->component == cluster::kUpstreamComponent) return true;
-    }
-  }
-  return false;
-}
-
-bool SetsFederationName(const cluster::Step& step) {
-  const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
-  return put != nullptr && put->parameter.name == cluster::kFederationNameParameter;
+// The cluster of the backup may still use its upstream queues, so only an operator may decide that
+// this one continues with them. Returns the advice, if that would change something.
+std::optional<std::string> RemoveFederationName(const cluster::State& state,
+                                                std::vector<cluster::Step>* wanted) {
+  std::optional<std::string> name;
+  bool has_upstreams = false;
+  std::erase_if(*wanted, [&](const cluster::Step& step) {
+    if (const auto* const put = std::get_if<cluster::PutParameter>(&step))
+      has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
+    const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
+    if (put == nullptr || put->parameter.name != cluster::kFederationNameParameter) return false;
+    name = put->parameter.value_json;
+    return true;
+  });
+  auto own = state.global_parameters().find(cluster::kFederationNameParameter);
+  if (own == state.global_parameters().end()) own = state.global_parameters().find("cluster_name");
+  const bool is_same = own != state.global_parameters().end() && own->second->value_json == name;
+  if (!name || !has_upstreams || is_same) return std::nullopt;
+  return absl::StrCat(
+      "the exchange links of the backup have upstream queues with the cluster name ", *name,
+      ". If that cluster is gone, get their messages: before you resume the "
+      "upstreams, run `warrenctl set_global_parameter ",
+      cluster::kFederationNameParameter, " '", *name, "'`");
 }
 
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
@@ -334,7 +345,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   // After recover_majority or a promotion, the cluster has another history, but is not new.
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
-  if (!replaces || HasUpstreams(state)) std::erase_if(wanted, SetsFederationName);
+  const std::optional<std::string> advice = RemoveFederationName(state, &wanted);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);
@@ -349,6 +360,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   HoldingPlanner holders(&state);
   additions.warnings = WarnOfPermissions(state, wanted);
+  if (advice) additions.warnings.push_back(*advice);
   for (cluster::Step& step : wanted) {
     auto* const limits = std::get_if<cluster::SetVhostLimits>(&step);
     if (const auto* const vhost = limits == nullptr ? nullptr : state.FindVhost(limits->vhost)) {

@@ -79,17 +79,19 @@ TEST_F(RestoreAdditionsTest, PermissionsThatAreLeftOutAreNamed) {
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
 }
 
-TEST_F(RestoreAdditionsTest, OnlyANewClusterWithoutUpstreamsGetsTheFederationName) {
+TEST_F(RestoreAdditionsTest, TheFederationNameIsOnlyAdvised) {
   wanted_ = {cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("old")"}}};
-  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).steps, wanted_);
-  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).steps.empty());
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).warnings.empty());
   cluster::PutParameter upstream;
   upstream.parameter.vhost = "/";
   upstream.parameter.component = cluster::kUpstreamComponent;
-  upstream.parameter.name = "far";
-  upstream.parameter.value_json = R"({"uri": "amqp://far"})";
-  Do(upstream);
-  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
+  wanted_.emplace_back(upstream);
+  const std::vector<std::string> warnings = Plan(Stages::STAGE_DECLARE, true).warnings;
+  ASSERT_EQ(warnings.size(), 1u);
+  EXPECT_TRUE(warnings.front().ends_with(R"(internal_federation_name '"old"'`)"));
+  Do(cluster::PutGlobalParameter{{"cluster_name", R"("old")"}});
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).warnings.empty());
 }
 
 TEST_F(RestoreAdditionsTest, ExchangesOfOtherQueuesAreBoundLast) {

@@ -1,7 +1,7 @@
 // The cluster name in the upstream queues of exchange links, for a cluster that replaces another.
 //
-// These queues keep messages while no link runs. A promoted standby or a restored cluster has a
-// name of its own, but must continue with the queues of its source.
+// These queues keep messages while no link runs. A promoted standby has a name of its own, but
+// must continue with the queues of its source. After a restore, an operator decides that.
 #pragma once
 
 namespace warren::cluster {
