@@ -5,6 +5,7 @@
 
 #include <array>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <initializer_list>
 
@@ -23,6 +24,7 @@ void Write(std::initializer_list<const char*> texts) {
 }
 
 void OnCrash(int signal) {
+  std::signal(SIGALRM, [](int) { _exit(EXIT_FAILURE); });  // Process 1 ignores the default action.
   alarm(kReportSecondsMax);
   Write({"warrend has crashed with SIG", sigabbrev_np(signal), ". Please report these lines:\n"});
   std::array<void*, kFramesMax> frames{};

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <filesystem>
 #include <system_error>
 
@@ -19,24 +20,40 @@ namespace {
 constexpr char kOriginFile[] = "origin";
 constexpr char kSuspectedOrigin[] = "suspected\n";
 
-// Returns a text that a copy of the log's folder does not have; nothing if there is no log.
-std::optional<std::string> OriginOf(const std::string& directory) {
+// A copy of the folder has other values.
+struct LogFolder {
+  uint64_t inode = 0;
+  absl::Time created = absl::UnixEpoch();  // Stays so if the file system does not know it.
+
+  std::string ToText() const { return absl::StrCat(inode, " ", absl::ToUnixNanos(created), "\n"); }
+};
+
+// Returns nothing if there is no log.
+std::optional<LogFolder> LogFolderOf(const std::string& directory) {
   struct statx state = {};
   if (statx(AT_FDCWD, (directory + "/log").c_str(), 0, STATX_INO | STATX_BTIME, &state) != 0)
     return std::nullopt;
-  if ((state.stx_mask & STATX_BTIME) == 0) state.stx_btime = {};
-  return absl::StrCat(state.stx_ino, " ", state.stx_btime.tv_sec, " ", state.stx_btime.tv_nsec,
-                      "\n");
+  LogFolder origin{.inode = state.stx_ino};
+  if ((state.stx_mask & STATX_BTIME) != 0) {
+    origin.created +=
+        absl::Seconds(state.stx_btime.tv_sec) + absl::Nanoseconds(state.stx_btime.tv_nsec);
+  }
+  return origin;
 }
 
-absl::Time LastWriteIn(const std::string& folder) {
-  absl::Time last = absl::InfinitePast();
+absl::Time LastWriteOf(const std::string& path) {
+  struct stat state = {};
+  return stat(path.c_str(), &state) == 0 ? absl::TimeFromTimespec(state.st_mtim)
+                                         : absl::UnixEpoch();
+}
+
+// Other files, such as a log of events, may have been written during this start.
+absl::Time LastWriteIn(const std::string& directory) {
+  absl::Time last = LastWriteOf(directory + "/clock");
   std::error_code error;
-  for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
-       each.increment(error)) {
-    struct stat state = {};
-    if (stat(each->path().c_str(), &state) == 0 && S_ISREG(state.st_mode))
-      last = std::max(last, absl::TimeFromTimespec(state.st_mtim));
+  for (std::filesystem::directory_iterator each(directory + "/log", error), end;
+       !error && each != end; each.increment(error)) {
+    last = std::max(last, LastWriteOf(each->path()));
   }
   return last;
 }
@@ -48,13 +65,15 @@ absl::Status WriteOrigin(const std::string& directory, const std::string& text) 
 }
 
 std::optional<std::string> FindSignOfRestore(const std::string& directory, absl::Time now) {
-  const std::optional<std::string> origin = OriginOf(directory);
+  const std::optional<LogFolder> origin = LogFolderOf(directory);
   if (!origin) return std::nullopt;
   const FileText recorded = ReadTextFile(directory + "/" + kOriginFile);
   if (recorded.text == kSuspectedOrigin) return "an earlier start has suspected that";
-  if (recorded.fault.empty() && recorded.text != *origin) return "it is a copy";
-  const absl::Duration age =
-      now - std::max(LastWriteIn(directory), LastWriteIn(directory + "/log"));
+  if (recorded.fault.empty() && recorded.text != origin->ToText()) return "it is a copy";
+  // Older versions have no such file. The files of an earlier copy are old.
+  if (!recorded.fault.empty() && now - origin->created <= kUnusedDirectoryAgeMax)
+    return "it may be a copy";
+  const absl::Duration age = now - LastWriteIn(directory);
   if (age <= kUnusedDirectoryAgeMax) return std::nullopt;
   return "it was last written " + absl::FormatDuration(absl::Trunc(age, absl::Seconds(1))) + " ago";
 }
@@ -69,8 +88,8 @@ std::optional<std::string> SuspectRestore(const std::string& directory, absl::Ti
 }
 
 absl::Status AcceptDirectory(const std::string& directory) {
-  const std::optional<std::string> origin = OriginOf(directory);
-  return origin ? WriteOrigin(directory, *origin) : absl::NotFoundError("it has no log");
+  const std::optional<LogFolder> origin = LogFolderOf(directory);
+  return origin ? WriteOrigin(directory, origin->ToText()) : absl::NotFoundError("it has no log");
 }
 
 }  // namespace warren::server

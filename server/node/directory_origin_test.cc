@@ -1,5 +1,6 @@
 #include "server/node/directory_origin.h"
 
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 
@@ -25,7 +26,6 @@ class DirectoryOriginTest : public ::testing::Test {
 TEST_F(DirectoryOriginTest, ANewOrJustUsedDirectoryIsNotSuspected) {
   EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
   MakeLog();
-  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));  // Of an older version.
   ASSERT_TRUE(AcceptDirectory(data_).ok());
   EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
 }
@@ -39,7 +39,12 @@ TEST_F(DirectoryOriginTest, ACopyIsSuspected) {
 
 TEST_F(DirectoryOriginTest, AnOldDirectoryStaysSuspectedUntilItIsAccepted) {
   MakeLog();
-  EXPECT_TRUE(SuspectRestore(data_, absl::Now() + 2 * kUnusedDirectoryAgeMax));
+  ASSERT_TRUE(AcceptDirectory(data_).ok());
+  const auto segment = std::filesystem::path(data_) / "log/segment";
+  last_write_time(segment, last_write_time(segment) - std::chrono::hours(1));
+  std::ofstream(data_ + "/events.log") << "a line of this start";
+  EXPECT_TRUE(SuspectRestore(data_, absl::Now()));
+  std::ofstream(segment) << "new entries";
   EXPECT_TRUE(SuspectRestore(data_, absl::Now()));
   ASSERT_TRUE(AcceptDirectory(data_).ok());
   EXPECT_FALSE(SuspectRestore(data_, absl::Now()));

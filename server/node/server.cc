@@ -186,7 +186,7 @@ absl::Status RunningServer::RenewPositions(const std::string& why) {
        .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
   while (true) {
     const absl::Status status = broker_->Submit(put);
-    if (!absl::IsUnavailable(status) || !config_.cluster.IsEnabled()) return status;
+    if (!absl::IsUnavailable(status)) return status;
     platform_.log.Warning("cluster.start_retried", {{"step", "renewing the positions of messages"},
                                                     {"why", status.message()}});
     OpenAdminWhileWaiting(broker_.get());
