@@ -52,6 +52,12 @@ class PlanTest(unittest.TestCase):
         self.assertGreater(pairs.percent, 60)
         self.assertEqual(max(sum(ACTIONS[step.action].kind == "loss" for step in steps) for steps in rounds), 1)
 
+    def test_losses_and_long_faults_take_turns(self):
+        steps = [step for each in _rounds(1, 20)[0] for step in each]
+        for rare in ([step.action for step in steps if ACTIONS[step.action].kind == "loss"],
+                     [step.action for step in steps if step.manner == "long"]):
+            self.assertEqual(len(set(rare[:7])), 7)
+
     def test_a_scenario_file_has_the_same_steps_and_its_mistakes_are_named(self):
         steps, settings = _rounds(2, 1)[0][0], Settings([4, 3], 32, "autoheal", True)
         with tempfile.TemporaryDirectory() as folder:

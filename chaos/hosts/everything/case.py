@@ -125,7 +125,7 @@ class _Run:
             judge.judge_messages(history, discarded, None if self.installation.is_old else await self._ask("balance"))
             judge.judge_definitions(history, await self._ask("export_definitions", "-"))
         self.installation.is_old = False
-        history.problems["crashed"] += [node.name for node in self.installation.nodes if node.crashed()]
+        history.problems["crashed"] = [node.name for node in self.installation.nodes if node.crashed()]
         print(f"everything: round {steps[0].round} took {time.monotonic() - began:.0f} s; {self._pairs.percent} % of all "
               f"pairs have met; acknowledged {history.counts['acknowledged']:,}", file=sys.stderr)
 

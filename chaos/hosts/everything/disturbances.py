@@ -7,7 +7,7 @@ import types
 from chaos.hosts import plugins
 from chaos.hosts.everything import applications, flows, judge, promises
 from chaos.hosts.everything.installation import PROTOCOL_MAX, VHOST, SiteNetwork, ask
-from chaos.hosts.everything.operator import GaveUp, action
+from chaos.hosts.everything.operator import LONG, GaveUp, action
 from chaos.hosts.nemesis import Injection
 from chaos.hosts.nodes import Node
 from chaos.hosts.record import Fault, Record
@@ -31,9 +31,10 @@ class _FaultyCluster:
         return len(self._site)
 
 
-def _duration(random):
-    """A few faults last longer than a status may be old."""
-    return random.choices((random.uniform(1, 8), judge.CHECK_SECONDS + 15, judge.STATUS_SECONDS + 15), (94, 4.5, 1.5))[0]
+def _duration(operator):
+    if operator.step.manner != LONG:
+        return operator.random.uniform(1, 8)
+    return 15 + operator.random.choices((judge.CHECK_SECONDS, judge.STATUS_SECONDS), (3, 1))[0]
 
 
 def _inject(operator, kind, site, **given):
@@ -54,8 +55,9 @@ def _fault(kind, *lanes, **choices):
     @action("fault", name=kind, lanes=lanes, lasts=5)
     def play(operator):
         random = operator.random
-        site = operator.installation.active if random.random() < 0.7 else operator.installation.standby
-        _inject(operator, kind, site, lasts=_duration(random),
+        is_at_active = random.random() < (0.9 if operator.step.manner == LONG else 0.7)
+        site = operator.installation.active if is_at_active else operator.installation.standby
+        _inject(operator, kind, site, lasts=_duration(operator),
                 **{name: random.choice(values) for name, values in choices.items()})
 
 
@@ -87,13 +89,13 @@ def _blocked(operator, links):
 @action("fault", lasts=5)
 def site_link(operator):
     with _blocked(operator, operator.installation.pair.links):
-        operator.sleep(_duration(operator.random))
+        operator.sleep(_duration(operator))
 
 
 @action("fault", lanes=("processes",), lasts=3)
 def third_cluster_fails(operator):
     operator.installation.remote[0].kill()
-    operator.pause()
+    operator.sleep(_duration(operator))
     operator.installation.remote[0].start()
 
 
@@ -173,8 +175,8 @@ def _losing(operator, site, queues, has_all_definitions=True):
     installation, history, began = operator.installation, operator.history, time.time()
     if operator.attempt(operator.random.choice(installation.active.nodes), ("standby", "check")) is not None:
         history.copied_until = began
-        if installation.statuses()[site].get("role") == "standby":
-            queues, has_all_definitions = [], True
+    if installation.statuses()[site].get("role") == "standby":
+        queues, has_all_definitions = [], True
     history.go_back(queues)
     history.has_lost_definitions |= not has_all_definitions
     excuses = [history.excuse("not copied", [queue for queue in queues if not flows.FLOWS[queue].waits_for_standby],
@@ -325,9 +327,11 @@ def vhost_is_deleted(operator):
         operator.insist("restore", folder, "--append", unless=lambda: _is_restored(operator))
     operator.undo("resume_shovel", flows.SHOVEL)
     operator.undo("resume_upstream", flows.UPSTREAM)
-    operator.pause()
-    if operator.ask("federation_status", "status") == [{"status": "running"}]:
-        in_transit.end()
+    for _ in range(10):
+        operator.sleep(1)
+        if operator.ask("federation_status", "status") == [{"status": "running"}]:
+            in_transit.end()
+            break
 
 
 def _is_restored(operator):

@@ -11,6 +11,7 @@ from chaos.hosts.everything import flows
 from chaos.hosts.everything.installation import VHOST, ask
 
 MANNERS = {"plain": 6, "twice": 1.5, "interrupted": 1.5, "wrong-site": 1}  # With their weights.
+LONG = "long"  # The manner of a fault that lasts longer than a status may be old.
 _REFUSALS = ("no node is running with data directory", "this cluster is not the active site")
 _COMMAND_SECONDS = 15
 _INSISTS_SECONDS = 150  # Longer than any fault.

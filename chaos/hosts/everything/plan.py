@@ -1,5 +1,6 @@
 """The steps of a run: drawing them, their scenario file, and making a failing one shorter."""
 
+import collections
 import dataclasses
 import itertools
 import json
@@ -7,7 +8,7 @@ import tomllib
 
 from chaos.hosts import scenario
 from chaos.hosts.everything.installation import Settings
-from chaos.hosts.everything.operator import ACTIONS, MANNERS
+from chaos.hosts.everything.operator import ACTIONS, LONG, MANNERS
 from chaos.hosts.options import near
 
 _ROUND_SECONDS = 30  # In which the steps of a round begin.
@@ -31,6 +32,7 @@ class Pairs:
         self.possible = {(first.name, second.name) for first, second in itertools.product(actions, repeat=2)
                          if first.kind != "command" and not {first.kind, second.kind} <= {"loss", "upgrade"}}
         self.met = set()
+        self.drawn = collections.Counter()  # (action, manner) of the losses and the long faults.
 
     def of(self, name, at, spans):
         """Returns the pairs of an action that begins at this time. `spans` has (action, begin, end)."""
@@ -53,9 +55,14 @@ def draw_round(number, random, actions, pairs, once="loss"):
     """Returns steps that prefer the pairs which have not met. `once` is the kind that the round has at most once."""
     steps, spans, planned = [], [], set(pairs.met)
 
-    def add(at, kinds):
+    def add(at, kinds, manner=None):
+        """The actions of a rare kind or manner take turns, and wait for their lanes."""
         busy = {lane for name, begin, end in spans if begin <= at < end for lane in ACTIONS[name].lanes}
-        free = [each for each in actions if each.kind in kinds and not busy & set(each.lanes)]
+        is_rare = manner or kinds == (once,)
+        free = [each for each in actions if each.kind in kinds and (is_rare or not busy & set(each.lanes))]
+        if is_rare:
+            fewest = min((pairs.drawn[each.name, manner] for each in free), default=0)
+            free = [each for each in free if pairs.drawn[each.name, manner] == fewest]
         unmet = [first for first, _ in pairs.possible - planned]
 
         def gain(each):
@@ -66,8 +73,9 @@ def draw_round(number, random, actions, pairs, once="loss"):
             chosen = max(free, key=lambda each: gain(each) + random.random())
             planned.update(pairs.of(chosen.name, at, spans))
             spans.append((chosen.name, at, at + chosen.lasts))
-            manner = "plain" if not chosen.commands else random.choices(list(MANNERS), list(MANNERS.values()))[0]
-            steps.append(Step(number, round(at, 2), chosen.name, manner, random.getrandbits(32)))
+            pairs.drawn[chosen.name, manner] += bool(is_rare)
+            usual = "plain" if not chosen.commands else random.choices(list(MANNERS), list(MANNERS.values()))[0]
+            steps.append(Step(number, round(at, 2), chosen.name, manner or usual, random.getrandbits(32)))
         return bool(free)
 
     slots = sorted((random.uniform(0, _ROUND_SECONDS), kinds) for kinds, every in (
@@ -78,6 +86,8 @@ def draw_round(number, random, actions, pairs, once="loss"):
     if once == "upgrade":
         add(0, (once,))
         once_at = _ROUND_SECONDS
+    elif once_at == _ROUND_SECONDS or random.random() < 0.3:
+        add(0, ("fault",), LONG)
     for at, kinds in slots:
         if at > once_at and add(at - 0.01, (once,)):
             once_at = _ROUND_SECONDS
@@ -125,7 +135,7 @@ def read(path):
     except TypeError as mistake:
         raise scenario.Invalid(f"{path}: {mistake}") from None
     for step in steps:
-        for word, known in ((step.action, ACTIONS), (step.manner, MANNERS)):
+        for word, known in ((step.action, ACTIONS), (step.manner, [*MANNERS, LONG])):
             if word not in known:
                 raise scenario.Invalid(f"{path}: a step has the unknown word '{word}'{near(word, list(known))}")
     return settings, steps
