@@ -9,7 +9,7 @@ from chaos.hosts.sites import TimedLedger
 
 # The only reasons for which a confirmed message may be missing. The balance of a queue with a length limit is judged apart.
 EXCEPTIONS = {
-    "removed": "The operator has purged or deleted the queue, and the message was confirmed before that had ended.",
+    "removed": "The operator has purged or deleted the queue, and the message was published before that had ended.",
     "not copied": "The message was confirmed after the last `standby check`, and all its replicas were lost.",
     "not backed up": "The message was confirmed after the backup began, and its virtual host was deleted.",
     "unroutable": "The queue has left the cluster with its node, and no client had declared it again.",
@@ -20,7 +20,7 @@ EXCEPTIONS = {
 
 @dataclasses.dataclass
 class Excuse:
-    """Covers the messages that were confirmed between two times, in seconds since 1970."""
+    """Covers the messages that were confirmed after `since` and published until `until`, in seconds since 1970."""
 
     exception: str
     queues: list
@@ -44,6 +44,7 @@ class History(TimedLedger):
         self.excused = collections.Counter()  # Exception -> messages.
         self.claims = collections.Counter()  # Name of a status -> how often it has said that all is well.
         self.in_stream = set()  # (stream of the ledger, number) of the messages that the stream has had.
+        self._published_at = collections.defaultdict(list)
         self.begin_round()
 
     def begin_round(self):
@@ -58,6 +59,10 @@ class History(TimedLedger):
         for kind in ("unexpected", "disordered", "duplicated", "unflagged"):
             del self.counts[kind]
             self.examples[kind].clear()
+
+    def publish(self, stream):
+        self._published_at[stream].append(time.time())
+        return super().publish(stream)
 
     def receive(self, stream, number, now):
         if is_first := super().receive(stream, number, now):
@@ -89,21 +94,22 @@ class History(TimedLedger):
         """The same, for the messages that were not received."""
         return (each for each in self.confirmed_since(since, until) if not each[0].received_at[each[1]])
 
-    def exception_for(self, queue, confirmed_at):
+    def exception_for(self, stream, number):
+        published_at, confirmed_at = self._published_at[stream][number], self._confirmed_at[stream][number]
         return next((each.exception for each in self.excuses
-                     if queue in each.queues and each.since < confirmed_at <= each.until), None)
+                     if stream.queue in each.queues and each.since < confirmed_at and published_at <= each.until), None)
 
     def owed(self):
         """Returns {queue: names} of the round's confirmed messages that were not received, and have no excuse."""
         found = collections.defaultdict(list)
         for stream, number, at in self.waiting_since(self.round_began):
-            if not self.exception_for(stream.queue, at):
+            if not self.exception_for(stream, number):
                 found[stream.queue].append(f"{stream.name(number)}, confirmed at {clock(at)}")
         return found
 
     def count_excused(self):
-        self.excused.update(filter(None, (self.exception_for(stream.queue, at)
-                                          for stream, _, at in self.waiting_since(self.round_began))))
+        self.excused.update(filter(None, (self.exception_for(stream, number)
+                                          for stream, number, _ in self.waiting_since(self.round_began))))
 
 
 def clock(seconds):

@@ -68,8 +68,8 @@ def restore_archive(operator, folder, until, run):
     async def lacking():
         bodies = await applications.read_all(operator.random.choice(operator.installation.active.nodes), name)
         found = {tuple((history.find("archive", body) or ())[:2]) for body in bodies}
-        return [stream.name(number) for stream, number, at in history.waiting_since(history.round_began, until)
-                if stream.queue == "archive" and (stream, number) not in found and not history.exception_for("archive", at)]
+        return [stream.name(number) for stream, number, _ in history.waiting_since(history.round_began, until)
+                if stream.queue == "archive" and (stream, number) not in found and not history.exception_for(stream, number)]
 
     if not run("restore", folder, "--queue", "archive", "--as", name):
         raise GaveUp(f"{folder.name} was not restored")

@@ -109,6 +109,7 @@ class Recovery:
             return f"the publishers of {silent} get no confirms"
         if all(site.is_redundant() for site in self._installation.sites):
             return None
-        for node in self._installation.active.nodes:  # The operator may have removed a replica.
-            self._on_active("grow", node.name, "even")
-        return "a node is needed for a majority"
+        critical = {node.name: ask([node], "list_critical_queues") for node in self._installation.pair.nodes}
+        for node in self._installation.pair.nodes:  # The operator may have removed a replica, also before a switchover.
+            self._operator.attempt(node, ("grow", node.name, "even"))
+        return f"these nodes are needed for a majority: { {name: rows for name, rows in critical.items() if rows != []} }"
