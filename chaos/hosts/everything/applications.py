@@ -44,32 +44,32 @@ async def declare(channel, flow):
 
 def declare_all(operator, queues):
     """Declares these flows at the active site, from the thread of a step. Returns whether that has succeeded."""
-    async def declare_each():
-        server = operator.random.choice(operator.installation.active.nodes).server
+    async def declare_each(server):
         with contextlib.closing(await connect(server)) as channel:
             for queue in queues:
                 await declare(channel, FLOWS[queue])
         return True
 
-    with contextlib.suppress(amqp.Lost):
-        return operator.call(declare_each())
+    for node in operator.installation.active.nodes:
+        with contextlib.suppress(amqp.Lost):
+            return operator.call(declare_each(node.server))
     return False
 
 
 class _Publisher(clients.Publisher):
-    """Knows only its exchange and its routing key."""
+    """Knows only its exchange and its routing key, unless its consumer is in the third cluster."""
 
     def __init__(self, nodes, number, ledger, flow):
         self._exchange, self._vhost = (FEDERATED_EXCHANGE, "/") if flow.link == "in" else (EXCHANGE, VHOST)
         super().__init__(nodes, number, ledger, f"shop.{flow.queue}.new", _RATE, goes_to=flow.queue,
                          exchange=self._exchange)
-        self.name = flow.queue
+        self.name, self._flow = flow.queue, flow
 
     async def connect(self, server):
         return await connect(server, self._vhost)
 
     async def work(self, channel):
-        await _declare_exchange(channel, self._exchange)
+        await (declare(channel, self._flow) if self._flow.link == "out" else _declare_exchange(channel, self._exchange))
         await super().work(channel)
 
 

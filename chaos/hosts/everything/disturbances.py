@@ -142,8 +142,8 @@ def restore_drill(operator):
         return
 
     def a_verified_backup_has_all_messages(trying, run=None):
-        """It may have been made while the queue lacked messages that the recovery has returned."""
-        broken = promises.restore_archive(trying, folder, began, run or trying.insist)
+        """It may have been made while the queue was missing, or lacked messages that the recovery has returned."""
+        broken = "archive" not in history.gone_back and promises.restore_archive(trying, folder, began, run or trying.insist)
         return "archive" not in history.gone_back and broken
 
     try:
