@@ -13,6 +13,13 @@ _RETRY = 0.1
 _CONFIRM_TIMEOUT = 5  # Seconds; then the publisher connects to another node.
 
 
+async def cancel(tasks):
+    """Returns the results of the tasks, or their exceptions. Repeats, because wait_for() can swallow a cancellation."""
+    while running := [task for task in tasks if task.cancel()]:
+        await asyncio.wait(running, timeout=1)
+    return await asyncio.gather(*tasks, return_exceptions=True)
+
+
 class Worker:
     """Connects to the next node whenever a connection ends. `first` is the number of its first node."""
 

@@ -176,9 +176,7 @@ class Traffic:
         return self
 
     async def __aexit__(self, failure, *_):
-        for task in self._tasks.values():
-            task.cancel()
-        await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+        await clients.cancel(self._tasks.values())
         for queue in () if failure else self._queues:
             await self._pair.active.ctl("delete_queue", queue)
 

@@ -205,9 +205,7 @@ class Applications:
         self._tasks = [asyncio.create_task(worker.run()) for worker in self._publishers + consumers]
 
     async def stop(self):
-        while running := [task for task in self._tasks if task.cancel()]:  # wait_for() can swallow a cancellation.
-            await asyncio.wait(running, timeout=1)
-        for result in await asyncio.gather(*self._tasks, return_exceptions=True):
+        for result in await clients.cancel(self._tasks):
             if isinstance(result, Exception):
                 raise result
 

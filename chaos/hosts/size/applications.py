@@ -161,9 +161,7 @@ class Crowd:
         self._tasks = [asyncio.create_task(each.run()) for each in self.applications]
 
     async def stop(self):
-        while running := [task for task in self._tasks if task.cancel()]:  # wait_for() can swallow a cancellation.
-            await asyncio.wait(running, timeout=1)
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await clients.cancel(self._tasks)
 
     def absent(self):
         """Returns the reason for each application that is not connected to the active site."""

@@ -48,7 +48,5 @@ class Orders:
                 site[0].ctl("list_queues", "-p", self._vhost.name, "name", "messages") or ()),
                 "the orders are received", site.patience, every=1)
         finally:
-            for task in tasks:
-                task.cancel()
-            await asyncio.gather(*tasks, return_exceptions=True)
+            await clients.cancel(tasks)
         await site.ctl("delete_queue", "-p", self._vhost.name, _QUEUE)
