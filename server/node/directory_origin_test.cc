@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "absl/time/clock.h"
 #include "gtest/gtest.h"
 
+#include "base/clock.h"
 #include "replication/log/disk/testing/temp_dir.h"
 
 namespace warren::server {
@@ -19,22 +19,23 @@ class DirectoryOriginTest : public ::testing::Test {
     std::ofstream(data_ + "/log/segment") << "entries";
   }
 
+  const base::SystemClock clock_{};
   const log::TempDir folder_;
   const std::string data_ = std::string(folder_.path()) + "/data";
 };
 
 TEST_F(DirectoryOriginTest, ANewOrJustUsedDirectoryIsNotSuspected) {
-  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+  EXPECT_FALSE(SuspectRestore(data_, clock_.WallNow()));
   MakeLog();
   ASSERT_TRUE(AcceptDirectory(data_).ok());
-  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+  EXPECT_FALSE(SuspectRestore(data_, clock_.WallNow()));
 }
 
 TEST_F(DirectoryOriginTest, ACopyIsSuspected) {
   MakeLog();
   ASSERT_TRUE(AcceptDirectory(data_).ok());
   std::filesystem::copy(data_, data_ + "2", std::filesystem::copy_options::recursive);
-  EXPECT_EQ(SuspectRestore(data_ + "2", absl::Now()), "it is a copy");
+  EXPECT_EQ(SuspectRestore(data_ + "2", clock_.WallNow()), "it is a copy");
 }
 
 TEST_F(DirectoryOriginTest, AnOldDirectoryStaysSuspectedUntilItIsAccepted) {
@@ -43,11 +44,11 @@ TEST_F(DirectoryOriginTest, AnOldDirectoryStaysSuspectedUntilItIsAccepted) {
   const auto segment = std::filesystem::path(data_) / "log/segment";
   last_write_time(segment, last_write_time(segment) - std::chrono::hours(1));
   std::ofstream(data_ + "/events.log") << "a line of this start";
-  EXPECT_TRUE(SuspectRestore(data_, absl::Now()));
+  EXPECT_TRUE(SuspectRestore(data_, clock_.WallNow()));
   std::ofstream(segment) << "new entries";
-  EXPECT_TRUE(SuspectRestore(data_, absl::Now()));
+  EXPECT_TRUE(SuspectRestore(data_, clock_.WallNow()));
   ASSERT_TRUE(AcceptDirectory(data_).ok());
-  EXPECT_FALSE(SuspectRestore(data_, absl::Now()));
+  EXPECT_FALSE(SuspectRestore(data_, clock_.WallNow()));
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_, *platform_.settings));
   // The machine's clock has stamped the files.
   const std::optional<std::string> why_restored =
-      SuspectRestore(config_.node.data_dir, absl::Now());
+      SuspectRestore(config_.node.data_dir, base::SystemClock().WallNow());
   WARREN_ASSIGN_OR_RETURN(auto broker_config, BrokerConfigOf(config_, platform_.version));
   if (platform_.audit != nullptr) WARREN_RETURN_IF_ERROR(platform_.audit->Open());
   broker_config.audit = platform_.audit;

@@ -63,6 +63,7 @@ MAY_READ_PERMISSIONS = [
     "cluster/definitions",
     "broker/events/catalog_events.cc",
     "operations/catalog_differences.cc",
+    "operations/restore_additions.cc",  # Names those that a restore leaves out.
     "management/routes/permissions.cc",
     "management/routes/users.cc",
     "chaos/broker/limited_user.cc",  # Edits them, and reads them back.
