@@ -134,7 +134,7 @@ class TestCluster {
     data->kind = kind;
     data->vhost = "/";
     data->object = object;
-    data->cluster = name_;
+    data->cluster = data->federation_name = name_;
     data->upstream = std::move(upstream);
     if (data->upstream.object.empty()) data->upstream.object = object;
     if (data->upstream.consumer_tag.empty()) data->upstream.consumer_tag = "federation-link-up";

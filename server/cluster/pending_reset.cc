@@ -34,7 +34,7 @@ constexpr size_t kFileBytesMax = size_t{1} << 20;
 // All files of a node except the lock file, which is in use. Other files in the directory are kept.
 constexpr auto kFiles =
     std::to_array<const char*>({"identity", "peers", "reserve", "own_definitions", "clock",
-                                "spare_clock", kRecoveredFile, kSupersededFile});
+                                "spare_clock", "origin", kRecoveredFile, kSupersededFile});
 constexpr std::array kFolders = {"log", "store", "streams"};
 // An answer requires two entries of the catalog.
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(15);
