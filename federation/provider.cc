@@ -99,7 +99,7 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
 void AddCleanups(const FederationLink& link, bool was_in_use, links::LinkSpec* spec) {
   spec->source_objects = link.federation_name;
-  // The cluster of that name may still run.
+  // The cluster that has the federation name may still run, and use the upstream queue.
   const bool may_be_foreign = link.upstream.is_paused && link.federation_name != link.cluster;
   if (link.upstream.keeps_resources || may_be_foreign) return;
   using Data = std::shared_ptr<const links::LinkData>;

@@ -34,7 +34,7 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
   cluster_id_ = std::move(cluster_id);
   std::sort(specs_.begin(), specs_.end(),
             [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
-  // On every node, because the link may move before it has run with its new objects.
+  // Every node remembers the retirement, because the link may move before it runs again.
   for (const LinkSpec& old : earlier) {
     const LinkSpec* const spec = old.retirement == nullptr ? nullptr : Find(old.id);
     if (spec == nullptr || spec->make_logic == nullptr ||

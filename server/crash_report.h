@@ -1,10 +1,10 @@
-// What a process says when a mistake of the program ends it.
+// Writes a stack trace when the process crashes.
 #pragma once
 
 namespace warren::server {
 
 // From now on, SIGSEGV, SIGBUS, SIGILL, SIGFPE and SIGABRT write the stack of their thread to the
-// standard error stream, and then end the process as before. Handlers of sanitizers stay.
+// standard error stream, and then end the process. A sanitizer's handler is not replaced.
 void ReportCrashes(const char* program);
 
 }  // namespace warren::server

@@ -20,10 +20,10 @@ namespace {
 constexpr char kOriginFile[] = "origin";
 constexpr char kSuspectedOrigin[] = "suspected\n";
 
-// A copy of the folder has other values.
+// Identifies the folder `log`. A copy of it has another inode or creation time.
 struct LogFolder {
   uint64_t inode = 0;
-  absl::Time created = absl::UnixEpoch();  // Stays so if the file system does not know it.
+  absl::Time created = absl::UnixEpoch();  // The epoch if the file system lacks it.
 
   std::string ToText() const { return absl::StrCat(inode, " ", absl::ToUnixNanos(created), "\n"); }
 };
@@ -70,7 +70,7 @@ std::optional<std::string> FindSignOfRestore(const std::string& directory, absl:
   const FileText recorded = ReadTextFile(directory + "/" + kOriginFile);
   if (recorded.text == kSuspectedOrigin) return "an earlier start has suspected that";
   if (recorded.fault.empty() && recorded.text != origin->ToText()) return "it is a copy";
-  // Older versions have no such file. The files of an earlier copy are old.
+  // Older versions write no `origin`. The age check below finds a copy that was made earlier.
   if (!recorded.fault.empty() && now - origin->created <= kUnusedDirectoryAgeMax)
     return "it may be a copy";
   const absl::Duration age = now - LastWriteIn(directory);

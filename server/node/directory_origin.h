@@ -1,4 +1,4 @@
-// Notices a data directory that may be older than what other clusters have seen of this node.
+// Detects that the data directory may have been restored from a copy or a snapshot.
 // Format: docs/formats/origin.md.
 #pragma once
 
