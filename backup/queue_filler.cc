@@ -25,12 +25,6 @@ admin::v1::RestoreStep StepOf(const Destination& to, standby::CopyCall call) {
   return step;
 }
 
-// Returns the index up to which the copy is filled; nullopt if it has become a queue.
-absl::StatusOr<std::optional<raft::Index>> CallCopy(const Destination& to, standby::CopyCall call) {
-  WARREN_ASSIGN_OR_RETURN(const auto reply, to.execute(StepOf(to, std::move(call))));
-  return reply.has_through() ? std::optional(raft::Index(reply.through())) : std::nullopt;
-}
-
 // The copy sees a backlog and its snapshot, as a standby does at its beginning.
 class CopyFiller final : public QueueFiller {
  public:
@@ -86,10 +80,12 @@ class CopyFiller final : public QueueFiller {
     through_ = piece.to.through;
     standby::CopyCall call;
     call.pieces.push_back({kOnlyRound, std::move(piece)});
-    WARREN_ASSIGN_OR_RETURN(const auto through, CallCopy(to_, std::move(call)));
-    if (through == through_) return absl::OkStatus();
-    return absl::AbortedError("another restore is filling " +
-                              NameOfQueue(to_.step.vhost(), to_.step.queue()));
+    const auto check = [through = through_, name = NameOfQueue(to_.step.vhost(), to_.step.queue())](
+                           const admin::v1::RestoreReply& reply) {
+      if (reply.has_through() && reply.through() == through.value()) return absl::OkStatus();
+      return absl::AbortedError("another restore is filling " + name);
+    };
+    return to_.batcher->Add(StepOf(to_, std::move(call)), check);
   }
 
   const Destination to_;
@@ -117,7 +113,8 @@ class Appender final : public QueueFiller {
 
   absl::Status Send() override {
     if (std::exchange(bytes_, 0) == 0) return absl::OkStatus();
-    return to_.execute(std::exchange(step_, to_.step)).status();
+    return to_.batcher->Add(std::exchange(step_, to_.step),
+                            [](const auto&) { return absl::OkStatus(); });
   }
 
  private:
@@ -176,15 +173,22 @@ class Appender final : public QueueFiller {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination) {
-  WARREN_ASSIGN_OR_RETURN(const auto through, CallCopy(destination, {}));
-  const raft::Index last = destination.queue->last;
-  return std::make_unique<CopyFiller>(std::move(destination), through.value_or(last));
+absl::Status ProbeCopy(const Destination& destination, StepBatcher::ReplyFn done) {
+  return destination.batcher->Add(StepOf(destination, {}), std::move(done));
 }
 
-absl::StatusOr<admin::v1::RestoreReply> TakeOverCopy(const Destination& destination) {
+std::unique_ptr<QueueFiller> FillCopy(Destination destination,
+                                      const admin::v1::RestoreReply& probed) {
+  // A copy that has become a queue needs nothing.
+  const auto through =
+      probed.has_through() ? raft::Index(probed.through()) : destination.queue->last;
+  return std::make_unique<CopyFiller>(std::move(destination), through);
+}
+
+absl::Status TakeOverCopy(const Destination& destination, StepBatcher::ReplyFn done) {
   const standby::TakeOverOptions options{.ttl_extension_us = destination.ttl_extension_us};
-  return destination.execute(StepOf(destination, {.release = kOnlyRound, .take_over = options}));
+  return destination.batcher->Add(
+      StepOf(destination, {.release = kOnlyRound, .take_over = options}), std::move(done));
 }
 
 std::unique_ptr<QueueFiller> AppendToQueue(Destination destination) {

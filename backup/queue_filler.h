@@ -3,20 +3,18 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "absl/status/statusor.h"
 
 #include "backup/replay.h"
+#include "backup/step_batcher.h"
 #include "proto/backup_admin.pb.h"
 
 namespace warren::backup {
 
-// Executes a step on the node. After an error, only the end of the restore may follow.
-using StepFn =
-    std::function<absl::StatusOr<admin::v1::RestoreReply>(const admin::v1::RestoreStep&)>;
-
+// Its steps wait in a StepBatcher, and may outlast it.
+//
 // Thread safety: one thread.
 class QueueFiller {
  public:
@@ -32,7 +30,7 @@ class QueueFiller {
 struct Destination {
   const ReplayedQueue* queue = nullptr;  // Has a machine. Must outlive the filler.
   admin::v1::RestoreStep step{};         // Without an action.
-  StepFn execute{};
+  StepBatcher* batcher = nullptr;
   uint64_t ttl_extension_us = 0;
   bool allows_duplicates = false;   // Appended messages bypass the deduplication of the queue.
   int64_t clock_correction_us = 0;  // The wall clock minus the log clock of the backup's cluster.
@@ -40,10 +38,13 @@ struct Destination {
   int64_t clock_shift_us = 0;
 };
 
-// Fills a copy with the exact state, from where an earlier attempt has stopped.
-absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination);
+// Asks how far an earlier attempt has filled the copy. If that has taken over, the node opens it.
+absl::Status ProbeCopy(const Destination& destination, StepBatcher::ReplyFn done);
+// Fills a copy with the exact state. `probed` is the reply to ProbeCopy().
+std::unique_ptr<QueueFiller> FillCopy(Destination destination,
+                                      const admin::v1::RestoreReply& probed);
 // Makes the filled copy a queue that serves clients.
-absl::StatusOr<admin::v1::RestoreReply> TakeOverCopy(const Destination& destination);
+absl::Status TakeOverCopy(const Destination& destination, StepBatcher::ReplyFn done);
 
 // Publishes the messages to a queue that serves clients, with their remaining delay and TTL.
 std::unique_ptr<QueueFiller> AppendToQueue(Destination destination);

@@ -23,7 +23,6 @@ namespace {
 using admin::v1::RestoreReply;
 using admin::v1::RestoreStep;
 
-constexpr size_t kStepBytes = size_t{1} << 20;
 constexpr size_t kUnsentBytesMax = size_t{64} << 20;     // For all queues together.
 constexpr absl::Duration kCutAgeMax = absl::Seconds(5);  // Cuts usually follow within a second.
 
@@ -121,7 +120,10 @@ std::vector<std::string> NameHoldingQueues(const RestoreReply& ended) {
 }
 
 Restore::Restore(const Archive* archive, RestoreOptions options, StepFn execute)
-    : archive_(*archive), options_(std::move(options)), execute_(std::move(execute)) {}
+    : archive_(*archive),
+      options_(std::move(options)),
+      execute_(execute),
+      batcher_(std::move(execute)) {}
 
 // ---- Planning -----------------------------------------------------------------------------------
 
@@ -137,6 +139,7 @@ absl::Status Restore::Plan() {
     return absl::FailedPreconditionError(
         "the node is older than warrenctl; use an upgraded node, or the node's own warrenctl");
   }
+  batcher_.set_steps_max(node.together_max());
   scope_.set_backup(manifest_.cluster + (manifest_.is_partial ? "rejoin" : ""));
   scope_.set_vhost(options_.vhost.value_or(""));
   scope_.set_queue(options_.as.value_or(options_.queue.value_or("")));
@@ -200,6 +203,7 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
   int row = 0;
   for (const ReplayedQueue& queue : replay_->queues())
     WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
+  WARREN_RETURN_IF_ERROR(batcher_.Flush());
   if (options_.appends) NameRestoredEarlier();
   if (options_.queue)
     NameWaitingLetters(replay_->definitions(), *options_.vhost, *options_.queue, &warnings_);
@@ -246,19 +250,27 @@ void Restore::NameRestoredEarlier() {
 absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row) {
   if (manifest_.is_partial && queue.messages == 0) return absl::OkStatus();
   if (options_.as) row->set_name(*options_.as);
-  const std::string name = NameOfQueue(row->vhost(), row->name());
-  Job job{.to = {.queue = &queue, .execute = execute_}, .row = row};
-  job.to.step.set_vhost(row->vhost());
-  job.to.step.set_queue(row->name());
-  job.to.step.set_restore(absl::StrCat("restore ", absl::Hex(manifest_.id), "/",
-                                       queue.source.value(), " --time ", time()));
-  if (options_.restarts_ttl) job.to.ttl_extension_us = now_ - std::min(now_, replay_->cut().time);
-  WARREN_ASSIGN_OR_RETURN(const RestoreReply found, execute_(job.to.step));
-  job.to.clock_correction_us = clock_correction_us_;
-  job.to.clock_shift_us = clock_shift_us_;
-  if (!Accept(job, found)) return absl::OkStatus();
+  Destination to{.queue = &queue,
+                 .batcher = &batcher_,
+                 .clock_correction_us = clock_correction_us_,
+                 .clock_shift_us = clock_shift_us_};
+  to.step.set_vhost(row->vhost());
+  to.step.set_queue(row->name());
+  to.step.set_restore(absl::StrCat("restore ", absl::Hex(manifest_.id), "/", queue.source.value(),
+                                   " --time ", time()));
+  if (options_.restarts_ttl) to.ttl_extension_us = now_ - std::min(now_, replay_->cut().time);
+  return batcher_.Add(to.step, [this, to, row](const RestoreReply& found) {
+    PlanJob({.to = to, .row = row}, found);
+    return absl::OkStatus();
+  });
+}
+
+void Restore::PlanJob(Job job, const RestoreReply& found) {
+  if (!Accept(job, found)) return;
+  const ReplayedQueue& queue = *job.to.queue;
+  const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
   const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
-  row->set_result(is_done ? "restored earlier" : "planned");
+  job.row->set_result(is_done ? "restored earlier" : "planned");
   if (!is_done) CountExpired(job);
   if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
   if (std::ranges::count(manifest_.doubted, queue.source) > 0) {
@@ -266,7 +278,6 @@ absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupRep
                         " the active site has, or has delivered; they may be doubled");
   }
   jobs_.push_back(std::move(job));
-  return absl::OkStatus();
 }
 
 // Returns false if the queue that the cluster has is an obstacle.
@@ -340,10 +351,14 @@ absl::Status Restore::Execute() {
                             ChooseDefinitions(replay_->definitions(), ChoiceOfJobs()));
     scope_.set_time(time());
     WARREN_RETURN_IF_ERROR(Declare(definitions));
-    for (Job& job : jobs_) WARREN_RETURN_IF_ERROR(MakeFiller(job));
+    WARREN_RETURN_IF_ERROR(FindDeclaredQueues());
+    WARREN_RETURN_IF_ERROR(MakeFillers());
     WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/false));
-    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/false));
-    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/true));
+    for (const bool has_ttl : {false, true}) {
+      // Dead letters wait for a copy only briefly, and opening thousands of queues takes longer.
+      WARREN_RETURN_IF_ERROR(TakeOver(has_ttl, /*has_dead_letters=*/false));
+      WARREN_RETURN_IF_ERROR(TakeOver(has_ttl, /*has_dead_letters=*/true));
+    }
     std::erase_if(definitions.steps, [](const cluster::Step& step) {
       return !std::holds_alternative<cluster::AddBinding>(step);
     });
@@ -422,22 +437,37 @@ absl::Status Restore::Declare(const cluster::Batch& definitions) {
   return absl::OkStatus();
 }
 
-absl::Status Restore::MakeFiller(Job& job) {
-  const ReplayedQueue& queue = *job.to.queue;
-  const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
-  options_.progress("preparing " + name);
-  if (job.state == RestoreReply::STATE_MISSING) {
-    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(job.to.step));
-    if (reply.state() == RestoreReply::STATE_MISSING)
-      return absl::AbortedError(name + " was deleted during the restore");
-    if (!Accept(job, reply)) return absl::OkStatus();  // A client has declared it meanwhile.
+absl::Status Restore::FindDeclaredQueues() {
+  for (Job& job : jobs_) {
+    if (job.state != RestoreReply::STATE_MISSING) continue;
+    const auto accept = [this, &job](const RestoreReply& found) {
+      if (found.state() == RestoreReply::STATE_MISSING) {
+        return absl::AbortedError(NameOfQueue(job.row->vhost(), job.row->name()) +
+                                  " was deleted during the restore");
+      }
+      if (!Accept(job, found)) job.appends = false;  // A client has declared it meanwhile.
+      return absl::OkStatus();
+    };
+    WARREN_RETURN_IF_ERROR(batcher_.Add(job.to.step, accept));
   }
-  if (job.state == RestoreReply::STATE_FILLING) {
-    WARREN_ASSIGN_OR_RETURN(job.filler, FillCopy(job.to));
-  } else if (job.appends && queue.machine != nullptr) {
-    job.filler = AppendToQueue(job.to);
+  return batcher_.Flush();
+}
+
+absl::Status Restore::MakeFillers() {
+  for (Job& job : jobs_) {
+    options_.progress("preparing " + NameOfQueue(job.row->vhost(), job.row->name()));
+    if (job.state == RestoreReply::STATE_FILLING) {
+      const auto fill = [this, &job](const RestoreReply& probed) {
+        WarnOfLimit(job, probed);
+        job.filler = FillCopy(job.to, probed);
+        return absl::OkStatus();
+      };
+      WARREN_RETURN_IF_ERROR(ProbeCopy(job.to, fill));
+    } else if (job.appends && job.to.queue->machine != nullptr) {
+      job.filler = AppendToQueue(job.to);
+    }
   }
-  return absl::OkStatus();
+  return batcher_.Flush();
 }
 
 absl::Status Restore::SendContents(bool appends) {
@@ -478,28 +508,29 @@ absl::Status Restore::SendContents(bool appends) {
     options_.progress("completing " + NameOfQueue(job->row->vhost(), job->row->name()));
     WARREN_RETURN_IF_ERROR(std::exchange(job->filler, nullptr)->Finish());
   }
-  return absl::OkStatus();
+  return batcher_.Flush();
 }
 
-absl::Status Restore::TakeOver(bool has_ttl) {
-  std::vector<const Job*> copies;
+absl::Status Restore::TakeOver(bool has_ttl, bool has_dead_letters) {
   for (const Job& job : jobs_) {
-    if (job.has_ttl == has_ttl && job.state == RestoreReply::STATE_FILLING) copies.push_back(&job);
+    if (job.state != RestoreReply::STATE_FILLING || job.has_ttl != has_ttl ||
+        job.to.queue->record->dead_letter.enabled != has_dead_letters)
+      continue;
+    options_.progress("opening " + NameOfQueue(job.row->vhost(), job.row->name()));
+    const auto warn = [this, &job](const RestoreReply& reply) {
+      WarnOfLimit(job, reply);
+      return absl::OkStatus();
+    };
+    WARREN_RETURN_IF_ERROR(TakeOverCopy(job.to, warn));
   }
-  // Dead letters wait for a copy only briefly, and opening thousands of queues takes longer.
-  std::stable_partition(copies.begin(), copies.end(),
-                        [](const Job* job) { return !job->to.queue->record->dead_letter.enabled; });
-  for (const Job* const copy : copies) {
-    const Job& job = *copy;
-    const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
-    options_.progress("opening " + name);
-    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, TakeOverCopy(job.to));
-    if (!reply.exceeds_limit()) continue;
-    warnings_.push_back(name +
-                        " exceeds its length limit. New messages replace the oldest ones, and in"
-                        " five minutes it drops those above the limit");
-  }
-  return absl::OkStatus();
+  return batcher_.Flush();
+}
+
+void Restore::WarnOfLimit(const Job& job, const RestoreReply& opened) {
+  if (!opened.exceeds_limit()) return;
+  warnings_.push_back(NameOfQueue(job.row->vhost(), job.row->name()) +
+                      " exceeds its length limit. New messages replace the oldest ones, and in"
+                      " five minutes it drops those above the limit");
 }
 
 }  // namespace warren::backup

@@ -69,6 +69,7 @@ class Restore {
   absl::Status MakePlan(const admin::v1::RestoreReply& node);
   absl::Status Announce(const cluster::State& first);
   absl::Status PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row);
+  void PlanJob(Job job, const admin::v1::RestoreReply& found);
   absl::Status AskWhetherNew();
   bool Accept(Job& job, const admin::v1::RestoreReply& found);
   void CompareClocks(const admin::v1::RestoreReply& node);
@@ -76,9 +77,11 @@ class Restore {
   void CountExpired(Job& job);
   DefinitionChoice ChoiceOfJobs() const;
   absl::Status Declare(const cluster::Batch& definitions);
-  absl::Status MakeFiller(Job& job);
+  absl::Status FindDeclaredQueues();
+  absl::Status MakeFillers();
   absl::Status SendContents(bool appends);
-  absl::Status TakeOver(bool has_ttl);
+  absl::Status TakeOver(bool has_ttl, bool has_dead_letters);
+  void WarnOfLimit(const Job& job, const admin::v1::RestoreReply& opened);
   admin::v1::RestoreStep StepFor(const cluster::Batch& definitions,
                                  admin::v1::RestoreStep::Stage stage) const;
   absl::Status Bind(const cluster::Batch& bindings) const;
@@ -90,6 +93,7 @@ class Restore {
   const Archive& archive_;
   const RestoreOptions options_;
   const StepFn execute_;
+  StepBatcher batcher_;  // For the steps of single queues. Empty between the stages.
   Manifest manifest_;
   admin::v1::RestoreStep::Scope scope_;
   bool is_announced_ = false;

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -75,6 +77,9 @@ class Restoring {
  public:
   Restoring(const Context& context, const RestoreStep& step, broker::Auditor* by)
       : context_(context), broker_(context.broker), step_(step), by_(by) {}
+
+  // The group that has taken over in Try(). The caller must tell the catalog; see MarkTakenOver().
+  std::optional<raft::GroupId> taken_over() const { return taken_over_; }
 
   // UNAVAILABLE: try again.
   absl::StatusOr<RestoreReply> Try() {
@@ -275,7 +280,7 @@ class Restoring {
     question.set_queue(queue.name);
     question.set_restore(queue.user);
     question.set_copy_call(std::string(standby::Encode(standby::CopyCall()).Flatten().view()));
-    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, Restoring(context_, question, by_).Try());
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, ExecuteRestoreStep(context_, question, by_));
     return reply.state() == RestoreReply::STATE_FILLING;
   }
 
@@ -406,8 +411,8 @@ class Restoring {
     if (!answer.ok() && !absl::IsInvalidArgument(answer.status())) return answer.status();
     if (reply_.drops_oldest() && !reply_.is_stream())
       WARREN_RETURN_IF_ERROR(ConfigureLengthLimits());
-    WARREN_RETURN_IF_ERROR(broker_.Submit(cluster::MarkTakenOver{{queue_->group}}, by_));
-    Look();
+    taken_over_ = queue_->group;
+    reply_.set_state(RestoreReply::STATE_RESTORED);
     reply_.set_exceeds_limit(exceeds_limit_);
     return absl::OkStatus();
   }
@@ -493,8 +498,82 @@ class Restoring {
   broker::Auditor* const by_;
   broker::QueuePointer queue_;  // Null if there is none.
   bool exceeds_limit_ = false;
+  std::optional<raft::GroupId> taken_over_;
   RestoreReply reply_;
 };
+
+// Repeats attempt() for a while if it returns UNAVAILABLE.
+absl::Status RetryRestoring(const Context& context, absl::FunctionRef<absl::Status()> attempt) {
+  const base::MonotonicTime began = context.clock.Now();
+  for (absl::Duration pause = kRestoreRetryPause;; pause = std::min(2 * pause, absl::Seconds(1))) {
+    if (!context.broker.topology()->site().ServesClients()) {
+      return absl::FailedPreconditionError(
+          "this cluster is not the active site; restore on the other site, or promote this one");
+    }
+    absl::Status status = attempt();
+    if (!absl::IsUnavailable(status) || context.is_cancelled() ||
+        context.clock.Now() - began > kRestoreStepTimeout) {
+      return status;
+    }
+    absl::SleepFor(pause);
+  }
+}
+
+struct StepResult {
+  RestoreReply reply;
+  std::optional<raft::GroupId> taken_over;
+};
+
+absl::StatusOr<StepResult> ExecuteOneStep(const Context& context, const RestoreStep& step,
+                                          broker::Auditor* by) {
+  StepResult result;
+  WARREN_RETURN_IF_ERROR(RetryRestoring(context, [&]() -> absl::Status {
+    Restoring restoring(context, step, by);
+    WARREN_ASSIGN_OR_RETURN(result.reply, restoring.Try());
+    result.taken_over = restoring.taken_over();
+    return absl::OkStatus();
+  }));
+  return result;
+}
+
+// The steps of single queues submit nothing, so they need no auditor. `results` gets those
+// of the steps that have succeeded.
+absl::Status ExecuteTogether(const Context& context, const RestoreStep& batch,
+                             std::vector<StepResult>* results) {
+  const auto is_of_one_queue = [](const RestoreStep& step) {
+    return step.together().empty() && (step.has_copy_call() || step.has_append() ||
+                                       step.action_case() == RestoreStep::ACTION_NOT_SET);
+  };
+  if (batch.together_size() > kRestoreStepsTogetherMax ||
+      batch.action_case() != RestoreStep::ACTION_NOT_SET ||
+      !std::ranges::all_of(batch.together(), is_of_one_queue)) {
+    return absl::InvalidArgumentError("these steps of a restore cannot run together");
+  }
+  std::vector<std::future<absl::StatusOr<StepResult>>> running;
+  for (const RestoreStep& step : batch.together()) {
+    running.push_back(std::async(std::launch::async | std::launch::deferred, [&context, &step] {
+      return ExecuteOneStep(context, step, nullptr);
+    }));
+  }
+  absl::Status status;
+  for (auto& each : running) {
+    absl::StatusOr<StepResult> result = each.get();
+    status.Update(result.status());
+    if (result.ok()) results->push_back(*std::move(result));
+  }
+  return status;
+}
+
+// One command for all, because each one makes all shards of all nodes examine their clients.
+absl::Status MarkTakenOver(const Context& context, std::span<const StepResult> results,
+                           broker::Auditor* by) {
+  cluster::MarkTakenOver command;
+  for (const StepResult& result : results) {
+    if (result.taken_over) command.groups.push_back(*result.taken_over);
+  }
+  if (command.groups.empty()) return absl::OkStatus();
+  return RetryRestoring(context, [&] { return context.broker.Submit(command, by); });
+}
 
 }  // namespace
 
@@ -504,19 +583,27 @@ bool IsBeingRestored(const cluster::Queue& queue) {
 
 absl::StatusOr<RestoreReply> ExecuteRestoreStep(const Context& context, const RestoreStep& step,
                                                 broker::Auditor* by) {
-  const base::MonotonicTime began = context.clock.Now();
-  for (absl::Duration pause = kRestoreRetryPause;; pause = std::min(2 * pause, absl::Seconds(1))) {
-    if (!context.broker.topology()->site().ServesClients()) {
-      return absl::FailedPreconditionError(
-          "this cluster is not the active site; restore on the other site, or promote this one");
-    }
-    absl::StatusOr<RestoreReply> reply = Restoring(context, step, by).Try();
-    if (!absl::IsUnavailable(reply.status()) || context.is_cancelled() ||
-        context.clock.Now() - began > kRestoreStepTimeout) {
-      return reply;
-    }
-    absl::SleepFor(pause);
+  if (step.together().empty()) {
+    WARREN_ASSIGN_OR_RETURN(StepResult result, ExecuteOneStep(context, step, by));
+    WARREN_RETURN_IF_ERROR(MarkTakenOver(context, {&result, 1}, by));
+    return std::move(result.reply);
   }
+  std::vector<StepResult> results;
+  absl::Status status = ExecuteTogether(context, step, &results);
+  // An error carries no warning about a limit. These queues wait for the repetition, which warns.
+  if (!status.ok())
+    std::erase_if(results, [](const auto& each) { return each.reply.exceeds_limit(); });
+  status.Update(MarkTakenOver(context, results, by));
+  WARREN_RETURN_IF_ERROR(status);
+  RestoreReply reply;
+  for (StepResult& result : results) *reply.add_together() = std::move(result.reply);
+  return reply;
+}
+
+bool ChangesSomething(const RestoreStep& step) {
+  if (step.has_end()) return step.end() != RestoreStep::END_PREVIEW;
+  return step.action_case() != RestoreStep::ACTION_NOT_SET ||
+         std::ranges::any_of(step.together(), ChangesSomething);
 }
 
 }  // namespace warren::operations

@@ -77,8 +77,7 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     absl::Status status;
     bool has_actions = false;
     for (api::RestoreStep step; status.ok() && stream->Read(&step);) {
-      const bool is_preview = step.has_end() && step.end() == api::RestoreStep::END_PREVIEW;
-      has_actions |= step.action_case() != api::RestoreStep::ACTION_NOT_SET && !is_preview;
+      has_actions |= operations::ChangesSomething(step);
       auto reply = operations::ExecuteRestoreStep(context, step, auditor.get());
       status = reply.status();
       if (!reply.ok()) break;
@@ -86,6 +85,7 @@ class BackupAdmin final : public api::BackupAdmin::Service {
       if (const uint64_t id = admin_.broker().topology()->site().id; id != 0)
         reply->set_standby_suffix(SuffixOfStandby(id));
       reply->set_has_stages(true);
+      reply->set_together_max(operations::kRestoreStepsTogetherMax);
       reply->set_clock_correction_us(absl::ToInt64Microseconds(admin_.broker().ClockCorrection()));
       if (!stream->Write(*reply)) break;
     }

@@ -320,6 +320,15 @@ class BackupTest(_Test):
             self.assertEqual((got.fields["exchange"], got.fields["routing-key"], got.properties["message-id"]),
                              ("orders", "key", "m1"))
 
+    def test_more_queues_than_one_batch_get_their_own_messages(self):
+        names = [f"queue-{number}" for number in range(150)]
+        for name in names:
+            publish(self.node, name, name.encode())
+        self.ctl("backup", self.target)
+        with Node() as other:
+            self.assertIn("150 queues were restored", other.ctl("restore", self.target))
+            self.assertEqual([bodies(other, name) for name in names], [[name.encode()] for name in names])
+
     def test_a_restore_that_loses_its_node_says_how_to_continue(self):
         publish(self.node, "limited", b"one", **{"x-max-length": Value("I", 9)})
         self.ctl("backup", self.target)
