@@ -99,16 +99,16 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
 void AddCleanups(const FederationLink& link, bool was_in_use, links::LinkSpec* spec) {
   spec->source_objects = link.federation_name;
-  // The cluster that has the federation name may still run, and use the upstream queue.
-  const bool may_be_foreign = link.upstream.is_paused && link.federation_name != link.cluster;
+  // The cluster that has the federation name may still run, and use the upstream queue. A restored
+  // cluster begins with paused links, and may have the same name as that of its backup.
+  const bool may_be_foreign =
+      !was_in_use || (link.upstream.is_paused && link.federation_name != link.cluster);
   if (link.upstream.keeps_resources || may_be_foreign) return;
   using Data = std::shared_ptr<const links::LinkData>;
   spec->retirement = links::CleanupOf(*spec, [](const Data& data) {
     return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
                                           nullptr, ExchangeLink::Purpose::kRetire);
   });
-  // A restored cluster begins with paused links, and may have the same name as that of its backup.
-  if (!was_in_use) return;
   spec->removal = links::CleanupOf(*spec, [](const Data& data) {
     return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
   });

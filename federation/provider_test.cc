@@ -200,6 +200,7 @@ TEST_F(FederationProviderTest, APausedLinkNeverDeletesTheUpstreamQueueOfAnotherC
   Federate({{"federation-upstream", "up"}});
   Put("up", R"({"uri": "amqp://a", "paused": true})");
   EXPECT_EQ(List().front().removal, nullptr);
+  EXPECT_EQ(List().front().retirement, nullptr);
   Put("up", R"({"uri": "amqp://a"})");
   ASSERT_FALSE(List().front().is_paused);
   Put("up", R"({"uri": "amqp://a", "paused": true})");
