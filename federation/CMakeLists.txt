@@ -5,6 +5,7 @@ warren_library(
     broker_platform.cc
     destination_room.cc
     exchange_link.cc
+    former_names.cc
     handover.cc
     link_channels.cc
     link_json.cc
@@ -28,6 +29,7 @@ warren_test(
   SOURCES
     binding_propagation_test.cc
     destination_room_test.cc
+    former_names_test.cc
     exchange_link_test.cc
     move_ledger_test.cc
     path_header_test.cc

@@ -10,6 +10,7 @@
 
 #include "base/growing_timeout.h"
 #include "broker/cluster_name.h"
+#include "cluster/catalog/federation_name.h"
 
 namespace warren::federation {
 namespace {
@@ -88,6 +89,10 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
   platform.cluster_name = [name = std::move(configured_name)](const broker::Topology& topology) {
     return broker::ClusterName(topology, name);
   };
+  platform.former_names = std::make_shared<FormerNames>([broker](std::string value) {
+    if (!broker->topology()->site().ServesClients()) return;  // A standby gets it from its source.
+    StoreOf(broker).write({cluster::kFormerNamesParameter, std::move(value)}, [](bool) {});
+  });
   platform.find_bindings = [broker](const std::string& vhost, const std::string& exchange) {
     FederationProvider::Bindings bindings;
     broker->ReadCatalog([&](const cluster::Catalog& catalog) {

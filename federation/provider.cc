@@ -8,9 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
+#include "base/clock.h"
 #include "base/percent_encoding.h"
 #include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
+#include "cluster/catalog/federation_name.h"
 #include "federation/move_link.h"
 #include "federation/queue_link.h"
 #include "federation/upstream_objects.h"
@@ -96,20 +98,37 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
   return sources;
 }
 
+// `earlier` is the retirement of the queue before this one, or null.
+std::shared_ptr<const links::LinkSpec> RetirementOf(
+    const links::LinkSpec& link, std::shared_ptr<const links::LinkSpec> earlier) {
+  links::LinkSpec retirement = *links::CleanupOf(link, [](const auto& data) {
+    return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
+                                          nullptr, ExchangeLink::Purpose::kRetire);
+  });
+  retirement.retirement = std::move(earlier);
+  return std::make_shared<const links::LinkSpec>(std::move(retirement));
+}
+
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
-void AddCleanups(const FederationLink& link, bool was_in_use, links::LinkSpec* spec) {
+void AddCleanups(const ExchangeLinkData& link, bool was_in_use,
+                 const FormerNames::Entries& former_names, links::LinkSpec* spec) {
   spec->source_objects = link.federation_name;
   // The cluster that has the federation name may still run, and use the upstream queue. A restored
   // cluster begins with paused links, and may have the same name as that of its backup.
   const bool may_be_foreign =
       !was_in_use || (link.upstream.is_paused && link.federation_name != link.cluster);
   if (link.upstream.keeps_resources || may_be_foreign) return;
-  using Data = std::shared_ptr<const links::LinkData>;
-  spec->retirement = links::CleanupOf(*spec, [](const Data& data) {
-    return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
-                                          nullptr, ExchangeLink::Purpose::kRetire);
-  });
-  spec->removal = links::CleanupOf(*spec, [](const Data& data) {
+  const std::string id = ShortId(spec->id);
+  for (auto each = former_names.lower_bound({id, ""});
+       each != former_names.end() && each->first.first == id; ++each) {
+    links::LinkSpec former = *spec;
+    auto data = std::make_shared<ExchangeLinkData>(link);
+    former.source_objects = data->federation_name = each->first.second;
+    former.data = std::move(data);
+    spec->retirement = RetirementOf(former, spec->retirement);
+  }
+  spec->retirement = RetirementOf(*spec, spec->retirement);
+  spec->removal = links::CleanupOf(*spec, [](const auto& data) {
     return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
   });
 }
@@ -214,6 +233,7 @@ void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* list
 }
 
 links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const FederationLink>& data,
+                                             const FormerNames::Entries& former_names,
                                              std::map<links::LinkId, Known>* known) {
   links::LinkSpec spec;
   spec.id = IdOf(*data);
@@ -241,9 +261,23 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   spec.make_logic = [features = now.features](const std::shared_ptr<const links::LinkData>& each) {
     return MakeLogic(each, features);
   };
-  if (data->kind == Kind::kExchange) AddCleanups(*data, now.was_in_use, &spec);
+  if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get()))
+    AddCleanups(*exchange, now.was_in_use, former_names, &spec);
+  now.owns_queue = spec.retirement != nullptr;
   known->emplace(spec.id, std::move(now));
   return spec;
+}
+
+FormerNames::Entries FederationProvider::FindFormerNames(const broker::Topology& topology,
+                                                         const std::string& name) const {
+  if (platform_.former_names == nullptr) return {};
+  const absl::Time now = base::SystemClock().WallNow();
+  for (const auto& [id, before] : known_) {
+    if (before.owns_queue && before.data->federation_name != name)
+      platform_.former_names->NoteRename(ShortId(id), before.data->federation_name, now);
+  }
+  const auto* const stored = topology.FindGlobalParameter(cluster::kFormerNamesParameter);
+  return platform_.former_names->Update(name, stored == nullptr ? "" : stored->value_json, now);
 }
 
 std::vector<links::LinkSpec> FederationProvider::List(
@@ -252,12 +286,13 @@ std::vector<links::LinkSpec> FederationProvider::List(
   listing.cluster = platform_.cluster_name(*topology);
   listing.federation_name = broker::FederationName(*topology, listing.cluster);
   topology->ForEachVhost([&](const broker::VhostView& vhost) { ListVhost(vhost, &listing); });
+  const FormerNames::Entries former_names = FindFormerNames(*topology, listing.federation_name);
   std::map<links::LinkId, Known> known;
   std::vector<links::LinkSpec> specs;
   for (auto& link : listing.links) {
     // A set can contain the same upstream twice.
     if (known.contains(IdOf(*link))) continue;
-    specs.push_back(MakeSpec(link, &known));
+    specs.push_back(MakeSpec(link, former_names, &known));
   }
   for (const auto& [id, before] : known_) {
     if (known.contains(id) || !listing.unreadable.contains(id.vhost)) continue;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "federation/exchange_link.h"
+#include "federation/former_names.h"
 #include "federation/link_data.h"
 #include "links/link_supervisor.h"
 
@@ -34,6 +35,7 @@ class FederationProvider final : public links::LinkProvider {
     std::function<Bindings(const cluster::Queue& queue)> find_queue_bindings{};
     // Returns whether the catalog has a queue with the same name. Called on the links' thread.
     std::function<bool(const cluster::Queue& queue)> has_namesake{};
+    std::shared_ptr<FormerNames> former_names{};  // Null if the links are only listed.
   };
   explicit FederationProvider(Platform platform) : platform_(std::move(platform)) {}
 
@@ -46,6 +48,7 @@ class FederationProvider final : public links::LinkProvider {
     std::shared_ptr<const FederationLink> data;
     std::shared_ptr<UpstreamFeatures> features;
     bool was_in_use = false;  // This node has seen the link without a pause.
+    bool owns_queue = false;  // A rename must retire its upstream queue.
   };
   struct Listing;
 
@@ -54,7 +57,10 @@ class FederationProvider final : public links::LinkProvider {
                     const std::vector<SelectedUpstream>& selected, Listing* listing) const;
   void ListQueue(const std::shared_ptr<const cluster::Queue>& queue,
                  const std::vector<SelectedUpstream>& selected, Listing* listing) const;
+  FormerNames::Entries FindFormerNames(const broker::Topology& topology,
+                                       const std::string& name) const;
   links::LinkSpec MakeSpec(const std::shared_ptr<const FederationLink>& data,
+                           const FormerNames::Entries& former_names,
                            std::map<links::LinkId, Known>* known);
 
   const Platform platform_;

@@ -17,6 +17,25 @@ bool MayInherit(const LinkSpec& next, const Endpoint& old_source) {
   return next.source.uris.hash() == old_source.uris.hash() && next.source.vhost == old_source.vhost;
 }
 
+const LinkSpec* FindSpec(const std::vector<LinkSpec>& sorted, const LinkId& link) {
+  const auto found = std::lower_bound(sorted.begin(), sorted.end(), link,
+                                      [](const LinkSpec& a, const LinkId& b) { return a.id < b; });
+  return found != sorted.end() && found->id == link ? &*found : nullptr;
+}
+
+// Returns the retirements that become due when `spec` replaces `old`, which may be null.
+std::vector<const LinkSpec*> NewRetirements(const LinkSpec* old, const LinkSpec& spec) {
+  std::vector<const LinkSpec*> due;
+  std::set<std::string> known = {spec.source_objects};
+  const LinkSpec* each = old == nullptr ? nullptr : old->retirement.get();
+  if (each != nullptr && each->source_objects != spec.source_objects) due.push_back(each);
+  for (; each != nullptr; each = each->retirement.get()) known.insert(each->source_objects);
+  for (each = spec.retirement.get(); each != nullptr; each = each->retirement.get()) {
+    if (!known.contains(each->source_objects)) due.push_back(each);
+  }
+  return due;
+}
+
 }  // namespace
 
 LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
@@ -35,14 +54,16 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
   std::sort(specs_.begin(), specs_.end(),
             [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
   // Every node remembers the retirement, because the link may move before it runs again.
-  for (const LinkSpec& old : earlier) {
-    const LinkSpec* const spec = old.retirement == nullptr ? nullptr : Find(old.id);
-    if (spec == nullptr || spec->make_logic == nullptr ||
-        spec->source_objects == old.source_objects)
-      continue;
-    cleanups_.push_back(
-        {.spec = *old.retirement,
-         .awaits_link_until = platform_.clock->Now() + old.retirement->retries_for});
+  for (const LinkSpec& spec : specs_) {
+    if (spec.make_logic == nullptr) continue;
+    for (const LinkSpec* const due : NewRetirements(FindSpec(earlier, spec.id), spec)) {
+      const auto is_same = [due](const Cleanup& each) {
+        return each.spec.id == due->id && each.spec.source_objects == due->source_objects;
+      };
+      if (std::ranges::any_of(cleanups_, is_same)) continue;
+      cleanups_.push_back(
+          {.spec = *due, .awaits_link_until = platform_.clock->Now() + due->retries_for});
+    }
   }
   shared_.clear();
   for (const LinkSpec& spec : specs_) {
@@ -74,11 +95,7 @@ void LinkSet::Update(const Lease& lease) {
   UpdateCleanups();
 }
 
-const LinkSpec* LinkSet::Find(const LinkId& link) const {
-  const auto found = std::lower_bound(specs_.begin(), specs_.end(), link,
-                                      [](const LinkSpec& a, const LinkId& b) { return a.id < b; });
-  return found != specs_.end() && found->id == link ? &*found : nullptr;
-}
+const LinkSpec* LinkSet::Find(const LinkId& link) const { return FindSpec(specs_, link); }
 
 bool LinkSet::MayRun(const LinkSpec& spec) const {
   if (disabled_components_.contains(spec.id.component)) return false;

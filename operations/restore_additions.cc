@@ -287,7 +287,9 @@ std::optional<std::string> RemoveFederationName(const cluster::State& state,
     if (const auto* const put = std::get_if<cluster::PutParameter>(&step))
       has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
     const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
-    if (put == nullptr || put->parameter.name != cluster::kFederationNameParameter) return false;
+    if (put == nullptr) return false;
+    if (put->parameter.name != cluster::kFederationNameParameter)
+      return put->parameter.name == cluster::kFormerNamesParameter;
     name = put->parameter.value_json;
     return true;
   });

@@ -8,5 +8,7 @@ namespace warren::cluster {
 
 // A global parameter with a JSON string. If it is not set, the links use the cluster's own name.
 inline constexpr char kFederationNameParameter[] = "internal_federation_name";
+// See federation::FormerNames. A standby gets it, but a restore leaves it out.
+inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";
 
 }  // namespace warren::cluster

@@ -97,7 +97,8 @@ constexpr char kSourceNameParameter[] = "internal_source_name";
 // Returns nothing for a global parameter that is not sent.
 std::optional<std::string> NameInMirror(const std::string& name) {
   if (name == "cluster_name") return kSourceNameParameter;
-  if (IsLocalParameter(name) && name != kFederationNameParameter) return std::nullopt;
+  if (name == kFederationNameParameter || name == kFormerNamesParameter) return name;
+  if (IsLocalParameter(name)) return std::nullopt;
   return name;
 }
 
@@ -227,7 +228,7 @@ class Differences {
     });
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
                      [this](const auto& each) {
-                       if (!IsLocalParameter(each.name))
+                       if (!IsLocalParameter(each.name) || each.name == kFormerNamesParameter)
                          steps_.emplace_back(PutGlobalParameter{each});
                      });
     PutFederationName();

@@ -165,6 +165,12 @@ TEST_F(MirrorTest, KeptUserAndLocalParametersStay) {
   EXPECT_EQ(catalog_.state().global_parameters().at("cluster_name")->value_json, "\"b\"");
 }
 
+TEST_F(MirrorTest, TheStandbyLearnsTheFormerNamesOfLinks) {
+  InSource(PutGlobalParameter{{kFormerNamesParameter, "{}"}});
+  Follow();
+  EXPECT_TRUE(catalog_.state().global_parameters().contains(kFormerNamesParameter));
+}
+
 TEST_F(MirrorTest, TheFederationNameIsThatOfTheSourceOrOfItsPredecessor) {
   const auto name = [this] {
     Follow();

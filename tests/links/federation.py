@@ -227,6 +227,24 @@ class NodesTest(FederationTest):
         other.ctl("resume_upstream", "up")
         self.assertEqual(self.get(other.client()).body, b"waits")
 
+    def test_the_old_queue_is_emptied_if_all_nodes_have_restarted_since_the_rename(self):
+        node, upstream = self.start("west"), self.start("east")
+        self.exchange(node.client())
+        self.queue(node.client(), exchange="x", queue_type="quorum")
+        node.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
+        node.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+        await_that(lambda: node.rows("federation_status", "status") == [{"status": "running"}], "the link runs")
+        node.ctl("pause_upstream", "up")
+        await_that(lambda: not upstream.rows("list_consumers"), "the link has stopped")
+        upstream.default_client.publish("x", "k", b"waits")
+        node.ctl("set_cluster_name", "renamed")
+        await_that(lambda: "former_names" in node.ctl("list_global_parameters"), "the node has recorded the rename")
+        node.restart()
+        node.ctl("resume_upstream", "up")
+        self.assertEqual(self.get(node.client()).body, b"waits")
+        await_that(lambda: upstream.rows("list_queues", "name") == [{"name": "federation: x -> renamed"}],
+                   "the old queue is deleted")
+
 
 class RabbitMqTest(FederationTest):
     """With one RabbitMQ for all tests, because it needs seconds to start. It federates exchanges and queues whose names

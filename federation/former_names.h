@@ -1,0 +1,39 @@
+// FormerNames: remembers in the catalog which links have left an upstream queue in a rename.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/time/time.h"
+
+namespace warren::federation {
+
+// It records only renames that a node has seen while it ran. A cluster that starts with another
+// name may be a clone, whose source still needs the upstream queues.
+//
+// The value of cluster::kFormerNamesParameter is {"name": CURRENT, "links": [[LINK, FORMER,
+// UNTIL]]}, with seconds since 1970. It is void if the cluster uses another name than CURRENT.
+//
+// Threads: one.
+class FormerNames {
+ public:
+  using Entries = std::map<std::pair<std::string, std::string>, absl::Time>;  // Link, name; until.
+
+  // store(value) asks the catalog to set the parameter. It must not block, and may fail.
+  explicit FormerNames(std::function<void(std::string)> store) : store_(std::move(store)) {}
+
+  void NoteRename(std::string link, std::string former, absl::Time now);
+
+  // Returns the entries for a cluster that now uses `name`, and stores those that are missing.
+  // `stored` is the value of the parameter.
+  Entries Update(const std::string& name, const std::string& stored, absl::Time now);
+
+ private:
+  const std::function<void(std::string)> store_;
+  Entries unstored_;
+  absl::Time stores_at_ = absl::InfinitePast();  // The earliest time for another attempt.
+};
+
+}  // namespace warren::federation

@@ -1,0 +1,66 @@
+#include "federation/former_names.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::federation {
+namespace {
+
+class FormerNamesTest : public ::testing::Test {
+ protected:
+  // Returns the former names of all links, one after the other.
+  std::string Update(FormerNames& node, const std::string& name) {
+    std::string names;
+    for (const auto& [key, until] : node.Update(name, std::string(stored_), now_))
+      names += key.second;
+    return names;
+  }
+  std::string AfterRestart(const std::string& name) {
+    FormerNames node([](const std::string&) { ADD_FAILURE() << "it has seen no rename"; });
+    return Update(node, name);
+  }
+  void Rename(const std::string& from, const std::string& to) {
+    node_.NoteRename("link", from, now_);
+    Update(node_, to);
+    Update(node_, to);
+  }
+
+  std::string stored_;
+  bool can_store_ = true;
+  absl::Time now_ = absl::FromUnixSeconds(1'000'000);
+  FormerNames node_{[this](const std::string& value) { stored_ = can_store_ ? value : stored_; }};
+};
+
+TEST_F(FormerNamesTest, ANameIsRememberedForADayAfterTheRename) {
+  Rename("a", "b");
+  now_ += absl::Hours(23);
+  Rename("b", "c");
+  EXPECT_EQ(AfterRestart("c"), "ab");
+  now_ += absl::Hours(2);
+  EXPECT_EQ(AfterRestart("c"), "b");
+  Rename("c", "b");
+  EXPECT_EQ(AfterRestart("b"), "c");
+}
+
+TEST_F(FormerNamesTest, ACloneWithAnotherNameHasNoFormerOnes) {
+  Rename("a", "b");
+  EXPECT_EQ(AfterRestart("drill"), "");
+}
+
+TEST_F(FormerNamesTest, AFailedWriteIsRepeated) {
+  can_store_ = false;
+  Rename("a", "b");
+  can_store_ = true;
+  now_ += absl::Seconds(2);
+  EXPECT_EQ(Update(node_, "b"), "a");
+  EXPECT_EQ(AfterRestart("b"), "a");
+}
+
+TEST_F(FormerNamesTest, MalformedEntriesAreIgnored) {
+  stored_ = R"({"name": "b", "links": [7, ["x"], ["l", "x", "y"], ["l", "a", 2000000]]})";
+  EXPECT_EQ(AfterRestart("b"), "a");
+  stored_ = "[]";
+  EXPECT_EQ(AfterRestart("b"), "");
+}
+
+}  // namespace
+}  // namespace warren::federation
