@@ -29,6 +29,7 @@ _DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
 _COMMANDS_AT_ONCE = 5
 _REPLICA_COLUMNS = ("name", "type", "members", "missing_members")
 _ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
+_CRASHES = (-signal.SIGSEGV, -signal.SIGABRT, -signal.SIGBUS, -signal.SIGILL, -signal.SIGFPE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -114,7 +115,7 @@ class Node(Member):
 
     def start(self, after_refusal=False):
         """`after_refusal`: the node has ended by itself, as it should, so this does not count as a crash."""
-        if self._process is not None and not after_refusal:
+        if self._process is not None and (not after_refusal or self._process.poll() in _CRASHES):
             self.crashed()
         self._is_frozen, self._has_served, self._is_stopping, self._may_fail = False, False, False, False
         machine = ["setpriv", "--pdeathsig", "KILL"]  # Nodes end with this program, however it ends.
