@@ -69,6 +69,10 @@ class Pair:
         self.links = network.between(self.active.hosts, self.standby.hosts)
 
     async def start(self):
+        await self.begin_to_copy()
+        await self.await_copy()
+
+    async def begin_to_copy(self):
         secret = self.folder / "site-secret"
         secret.write_text("chaos-secret-of-the-active-site-and-its-standby")
         for node in self.nodes:
@@ -78,7 +82,6 @@ class Pair:
             await await_that(site.is_redundant, "any one node may fail", every=0.2)
             addresses = [f"{node.address}:{_PORT}" for node in other.nodes]
             await site.ctl("standby", verb, *addresses, "--secret-file", secret)
-        await self.await_copy()
 
     async def await_copy(self):
         """Waits until the standby has a complete cut from after this call, and the active site counts on it."""

@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import contextlib
+import math
 import random
 import time
 import types
@@ -16,7 +17,8 @@ from tests.harness.amqp import wire
 
 _RATE = 5  # Messages per second of each publisher.
 _PREFETCHES = (1, 2, 10)
-_WORK_SECONDS = 0.25  # Until a consumer acknowledges a message, so that it always has some.
+_BATCH, _BATCH_ONE_IN = 50, 50  # Now and then, a publisher has many messages instead of one.
+_WORK_SECONDS = 0.25  # Until a slow consumer acknowledges a message, so that it always has some.
 _REJECTS_ONE_IN = 5
 _READS_WITHIN = 120  # Seconds; longer than any fault.
 _STOMP_PORT = 61613
@@ -71,6 +73,10 @@ class _Publisher(clients.Publisher):
     async def work(self, channel):
         await (declare(channel, self._flow) if self._flow.link == "out" else _declare_exchange(channel, self._exchange))
         await super().work(channel)
+
+    def _send(self, channel, stream, waiting, count):
+        is_batch = count > 0 and random.randrange(_BATCH_ONE_IN) == 0
+        return min(count, super()._send(channel, stream, waiting, count + _BATCH * is_batch))
 
 
 class _StreamPublisher(streams.Publisher):
@@ -133,7 +139,7 @@ class _StompPublisher(clients.Worker):
 
 
 class _Consumer(clients.Worker):
-    """Restarts now and then, as in a deployment. While it pauses, it only declares."""
+    """Restarts after some seconds, as in a deployment, or after some messages. While it pauses, it only declares."""
 
     def __init__(self, nodes, number, ledger, flow, rejected):
         super().__init__(nodes, number)
@@ -148,7 +154,9 @@ class _Consumer(clients.Worker):
         await declare(channel, flow)
         prefetch = random.choice(_PREFETCHES) if flow.consumers else _PREFETCHES[-1]
         reception = Reception(self._ledger, flow.queue, prefetch, is_exact=not flow.link and not flow.rejects_to)
-        work = collections.deque()  # Delivery tags.
+        work, work_seconds = collections.deque(), random.choice((0, _WORK_SECONDS))  # `work` has delivery tags.
+        last_tag = random.randint(10, 100) if flow.consumers else math.inf
+        has_enough = asyncio.Event()
 
         def finish_oldest():
             channel.acknowledge(work.popleft(), multiple=False)
@@ -162,16 +170,20 @@ class _Consumer(clients.Worker):
             else:
                 reception.take(tag, redelivered, body)
                 work.append(tag)
-                asyncio.get_running_loop().call_later(0 if self.hurries else _WORK_SECONDS, finish_oldest)
+                asyncio.get_running_loop().call_later(0 if self.hurries else work_seconds, finish_oldest)
+            if tag >= last_tag:
+                has_enough.set()
 
         if consumes:
             channel.on_delivery, channel.keeps_methods = take, True
             await channel.ask("basic.qos", {"prefetch-count": prefetch}, "basic.qos-ok")
             await channel.ask("basic.consume", {"queue": flow.queue, "consumer-tag": "c"}, "basic.consume-ok")
         # A backlog is read through one connection, so that each repeated message is a second copy.
-        restarts_at = time.monotonic() + (random.uniform(2, 20) if flow.consumers or not consumes else float("inf"))
-        while not self.stops and self.pauses != consumes and time.monotonic() < restarts_at:
-            await asyncio.sleep(0.1)
+        restarts_at = time.monotonic() + (random.uniform(2, 20) if flow.consumers or not consumes else math.inf)
+        while not self.stops and self.pauses != consumes and time.monotonic() < restarts_at and not has_enough.is_set():
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(0.1):
+                    await has_enough.wait()
             channel.check()
         if consumes and random.random() < 0.5:  # Finishes its work first.
             await channel.ask("basic.cancel", {"consumer-tag": "c"}, "basic.cancel-ok")

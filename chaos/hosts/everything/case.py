@@ -1,6 +1,7 @@
 """The case `everything`: all features in one installation, under faults, with an operator who tries every command."""
 
 import asyncio
+import collections
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -98,6 +99,7 @@ class _Run:
             set_quotas = self._operator.later if installation.is_old else insist
             await asyncio.to_thread(set_quotas, "set_vhost_limits", flows.QUOTAS)
         await self._applications.start()
+        installation.set_clocks(0)
         await await_that(lambda: ask(installation.active.nodes, "federation_status", "status") == [{"status": "running"}],
                          "the federation link runs", every=0.5)
         await await_that(installation.active.is_redundant, "any one node may fail", every=0.5)
@@ -113,7 +115,7 @@ class _Run:
         try:
             now = time.monotonic()
             await asyncio.gather(*(asyncio.to_thread(self._play_step, step, now, spans) for step in steps))
-            obstacle = await asyncio.to_thread(self._recover) or await asyncio.to_thread(self._try_promise, steps[0].seed)
+            obstacle = await asyncio.to_thread(self._recover) or await asyncio.to_thread(self._try_promise, steps[0].round)
         finally:
             watching.cancel()
             with contextlib.suppress(asyncio.CancelledError):
@@ -170,9 +172,9 @@ class _Run:
             self.sleep(1)
         return obstacle
 
-    def _try_promise(self, seed):
+    def _try_promise(self, turn):
         """Requires: the service is restored. Returns what is wrong afterwards, as _recover() does."""
-        for promise in (*self.promises, random.Random(seed).choice(promises.PROMISES)):
+        for promise in (*self.promises, promises.PROMISES[turn % len(promises.PROMISES)]):
             self._operator.note(f"tries whether {promise.__name__.replace('_', ' ')}")
             if broken := promise(self._operator):
                 self.history.problems["false_status"].append(broken)
@@ -203,20 +205,26 @@ class _Run:
         return f"these queues keep messages: {filled}" if filled else None
 
 
-def _play(programs, settings, rounds_of, logs=None, keeps_going=False):
-    """rounds_of(actions, pairs) yields the steps of each round. Returns the ended _Run and the Pairs."""
-    known = commands.summaries(subprocess.run([pathlib.Path(programs, "warrenctl"), "help"], capture_output=True,
-                                              text=True, check=True).stdout)
-    actions = [each for each in ACTIONS.values() if all(command in known for command in each.commands)]
-    pairs = plan.Pairs(actions)
+def _known_commands(programs):
+    return commands.summaries(subprocess.run([pathlib.Path(programs, "warrenctl"), "help"], capture_output=True,
+                                             text=True, check=True).stdout)
+
+
+def _actions(programs):
+    known = _known_commands(programs)
+    return [each for each in ACTIONS.values() if all(command in known for command in each.commands)]
+
+
+def _play(programs, settings, rounds, pairs, logs=None, keeps_going=False):
+    """`rounds` yields the steps of each round. Returns the ended _Run."""
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="warren-chaos-"))
         logs = logs or pathlib.Path(folder, "logs")
         logs.mkdir(parents=True, exist_ok=True)
         diary = stack.enter_context(open(logs / "operator.log", "w", encoding="utf-8", buffering=1))
-        run = _Run(Installation(stack, folder, programs, settings), known, pairs, diary)
+        run = _Run(Installation(stack, folder, programs, settings), _known_commands(programs), pairs, diary)
         try:
-            asyncio.run(run.play(rounds_of(actions, pairs), keeps_going))
+            asyncio.run(run.play(rounds, keeps_going))
         except GaveUp as why:
             run.history.problems["unrecovered"].append(str(why))
         finally:
@@ -224,28 +232,31 @@ def _play(programs, settings, rounds_of, logs=None, keeps_going=False):
             run.installation.save_output_of_backup(logs)
             for node in run.installation.nodes:
                 node.save_log(logs)
-    return run, pairs
+    return run
 
 
 def _rounds(steps):
-    return lambda *_: (list(group) for _, group in itertools.groupby(steps, lambda step: step.round))
+    return (list(group) for _, group in itertools.groupby(steps, lambda step: step.round))
 
 
 def _broken(run):
     return {check for check, texts in run.history.problems.items() if texts}
 
 
-def _outcome(run, pairs, scenario_lines):
-    history = run.history
-    verdicts = [Verdict(check, "0", f"{len(history.problems[check]):,}", not history.problems[check],
-                        history.problems[check][:10], about) for check, about in _CHECKS.items()]
+def _outcome(runs, pairs, scenario_lines):
+    histories = [run.history for run in runs]
+    problems = {check: [text for history in histories for text in history.problems[check]] for check in _CHECKS}
+    verdicts = [Verdict(check, "0", f"{len(texts):,}", not texts, texts[:10], _CHECKS[check])
+                for check, texts in problems.items()]
     if scenario_lines:
         verdicts.append(Verdict("scenario", "no failure", "a file with these lines repeats the steps", False,
                                 scenario_lines, "The steps that have led to the failure."))
-    totals = {**{check: len(history.problems[check]) for check in _CHECKS}, "pairs_percent": pairs.percent,
-              "steps": len(run.steps), "acknowledged": history.counts["acknowledged"],
-              **{f"claims.{name}": count for name, count in history.claims.items()},
-              **{f"excused.{name.replace(' ', '_')}": count for name, count in history.excused.items()}}
+    totals = collections.Counter({**{check: len(texts) for check, texts in problems.items()},
+                                  "pairs_percent": pairs.percent, "steps": sum(len(run.steps) for run in runs)})
+    for history in histories:
+        totals.update({"acknowledged": history.counts["acknowledged"],
+                       **{f"claims.{name}": count for name, count in history.claims.items()},
+                       **{f"excused.{name.replace(' ', '_')}": count for name, count in history.excused.items()}})
     return Outcome({}, verdicts, {f"everything.{name}": count for name, count in totals.items()})
 
 
@@ -259,28 +270,36 @@ def everything(programs, lasts, seed, options):
     settings = Settings.draw(generator)
     print(f"everything: seed {seed}, {settings}", file=sys.stderr)
 
-    def rounds(actions, pairs):
-        end = time.monotonic() + lasts
-        for number in itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(1)):
-            yield plan.draw_round(number, generator, actions, pairs,
-                                  "upgrade" if settings.upgrades and number == 1 else "loss")
+    actions, end = _actions(programs), time.monotonic() + lasts
+    pairs, numbers, runs = plan.Pairs(actions), itertools.count(1), []
 
-    run, pairs = _play(programs, settings, rounds, _logs(options, f"everything-{seed}"), options.keep_going)
-    if not _broken(run):
-        return _outcome(run, pairs, [])
-    end = time.monotonic() + options.shorten_for
+    def rounds():
+        once = "upgrade" if settings.upgrades else "loss"
+        while True:
+            yield plan.draw_round(next(numbers), generator, actions, pairs, once)
+            once = "loss"
+            if time.monotonic() >= end:
+                return
+
+    # An installation that has not recovered is replaced.
+    while not runs or options.keep_going and time.monotonic() < end:
+        name = f"everything-{seed}" + (f"-{len(runs) + 1}" if runs else "")
+        runs.append(_play(programs, settings, rounds(), pairs, _logs(options, name), options.keep_going))
+    if not (run := next(filter(_broken, runs), None)):
+        return _outcome(runs, pairs, [])
+    shortens_until = time.monotonic() + options.shorten_for
 
     def fails(steps):
-        if time.monotonic() >= end:
+        if time.monotonic() >= shortens_until:
             return None
         print(f"everything: {sorted(_broken(run))} after {len(run.steps)} steps; tries {len(steps)} of them", file=sys.stderr)
-        return bool(_broken(_play(programs, settings_for(steps), _rounds(steps))[0]) & _broken(run))
+        return bool(_broken(_play(programs, settings_for(steps), _rounds(steps), plan.Pairs(actions))) & _broken(run))
 
     def settings_for(steps):
         return dataclasses.replace(settings, upgrades=any(step.action == "upgrade" for step in steps))
 
     shortest = plan.shorten(run.steps, fails) if run.steps else []
-    return _outcome(run, pairs, plan.to_text(settings_for(shortest), shortest).splitlines())
+    return _outcome(runs, pairs, plan.to_text(settings_for(shortest), shortest).splitlines())
 
 
 everything.lasts = _LASTS
@@ -290,7 +309,8 @@ everything.has_seed = True
 def replay(settings, steps):
     """Returns a case that plays these steps."""
     def play(programs, _lasts, _seed, options):
-        return _outcome(*_play(programs, settings, _rounds(steps), _logs(options, "everything")), [])
+        pairs = plan.Pairs(_actions(programs))
+        return _outcome([_play(programs, settings, _rounds(steps), pairs, _logs(options, "everything"))], pairs, [])
 
     play.has_seed = True
     return play

@@ -6,13 +6,14 @@ import types
 
 from chaos.hosts import plugins
 from chaos.hosts.everything import applications, flows, judge, promises
-from chaos.hosts.everything.installation import PROTOCOL_MAX, VHOST, SiteNetwork, ask
+from chaos.hosts.everything.installation import HOUR, PROTOCOL_MAX, VHOST, SiteNetwork, ask
 from chaos.hosts.everything.operator import LONG, GaveUp, action
 from chaos.hosts.nemesis import Injection
 from chaos.hosts.nodes import Node
 from chaos.hosts.record import Fault, Record
 
 _WHOLE_NODE = ("processes", "disks", "roles")
+_QUESTIONS = 20
 
 # ---- Faults
 
@@ -124,6 +125,22 @@ def upgrade(operator):
     _restart(operator, operator.site("standby").nodes + operator.site().nodes)
 
 
+@action("procedure", lanes=("processes", "clocks"), lasts=8)
+def corrected_clock(operator):
+    """Machines boot with a wrong clock. A whole site cannot tell a clock that is ahead from a long outage."""
+    site = operator.site()
+    nodes, ahead = operator.random.choice(((site.nodes, -HOUR), (site.nodes[:1], -HOUR), (site.nodes[:1], HOUR)))
+    operator.note(f"{' '.join(node.name for node in nodes)} by {ahead:+d} s")
+    site.kill(range(len(nodes)))
+    try:
+        for node in nodes:
+            node.set_clock(ahead)
+            node.start()
+        operator.pause(4, 10)
+    finally:
+        operator.installation.set_clocks(0)
+
+
 @action("procedure", "standby", lanes=("roles",), lasts=4)
 def switchover(operator):
     operator.run("standby", "switchover", node=operator.node("standby"))
@@ -161,11 +178,21 @@ def _queues(holds=lambda flow: True):
     return [flow.queue for flow in flows.FLOWS.values() if holds(flow)]
 
 
+def _learn(operator, what, answer):
+    """Returns the first answer() that is not None. Without it, a loss would need a wider exception."""
+    for _ in range(_QUESTIONS):
+        if (found := answer()) is not None:
+            return found
+        operator.sleep(1)
+    raise GaveUp(f"nobody knows {what}")
+
+
 def _only_on(operator, nodes):
     """Returns the queues that may have no replica on another node. The operator changes 'moving' at any time."""
-    rows = {row["name"]: row["members"] for row in operator.ask("list_queues", "name", "members") or ()}
+    rows = _learn(operator, "the replicas", lambda: operator.ask("list_queues", "name", "members"))
+    members = {row["name"]: row["members"] for row in rows}
     return _queues(lambda flow: flow.arguments is None
-                   or set(rows.get(flow.queue, ())) <= {node.member for node in nodes})
+                   or set(members.get(flow.queue, ())) <= {node.member for node in nodes})
 
 
 @contextlib.contextmanager
@@ -175,7 +202,7 @@ def _losing(operator, site, queues, has_all_definitions=True):
     installation, history, began = operator.installation, operator.history, time.time()
     if operator.attempt(operator.random.choice(installation.active.nodes), ("standby", "check")) is not None:
         history.copied_until = began
-    if installation.statuses()[site].get("role") == "standby":
+    if _learn(operator, "the role of the site", lambda: installation.statuses()[site].get("role")) == "standby":
         queues, has_all_definitions = [], True
     history.go_back(queues)
     history.has_lost_definitions |= not has_all_definitions
@@ -191,11 +218,18 @@ def _losing(operator, site, queues, has_all_definitions=True):
 
 @contextlib.contextmanager
 def _unroutable(operator, queues, has_left):
-    """These queues may leave with their nodes. The excuse ends if they can be declared again after has_left()."""
+    """These queues may leave with their nodes. The excuse ends when they are declared again after has_left(), or after the
+    recovery."""
     excuse = operator.history.excuse("unroutable", queues, time.time())
+
+    def the_queues_can_be_declared(trying):
+        if excuse.is_open() and applications.declare_all(trying, queues):
+            excuse.end()
+
+    operator.try_later(the_queues_can_be_declared)
     yield
-    if queues and has_left() and applications.declare_all(operator, queues):
-        excuse.end()
+    if queues and has_left():
+        the_queues_can_be_declared(operator)
 
 
 def _start_empty(node):
@@ -299,16 +333,31 @@ def failover(operator):
     """The old site is dead or only unreachable. It returns with its data, so no message may be missing in the end."""
     installation, old = operator.installation, operator.installation.active
     _go_back(operator.history)
+    began = time.time()
     with _blocked(operator, installation.pair.links):
         if operator.random.random() < 0.5:
             old.kill(range(len(old)))
-        operator.run("standby", "promote", "--force", node=operator.node("standby"))
+        successor = operator.node("standby")
+        is_promoted = operator.run("standby", "promote", "--force", node=successor) and successor not in old.nodes
         operator.pause(3, 8)
+        if is_promoted and (broken := promises.confirmed_by_both_sites(operator, successor, began)):
+            operator.history.problems["false_status"].append(broken)
         installation.start_stopped_nodes()
     operator.pause()
-    if installation.statuses()[old].get("role") == "replaced" and operator.random.random() < 0.5:  # A false alarm.
-        operator.run("standby", "promote", "--force", node=operator.random.choice(old.nodes))
-        installation.statuses()
+    installation.statuses()
+
+
+@action("loss", "standby", lanes=_WHOLE_NODE, lasts=12)
+def false_alarm(operator):
+    """After a failover, the operator returns to the old site."""
+    installation, old = operator.installation, operator.installation.active
+    failover(operator)
+    for _ in range(20):
+        if installation.statuses()[old].get("role") == "replaced":
+            operator.run("standby", "promote", "--force", node=operator.random.choice(old.nodes))
+            installation.statuses()
+            return
+        operator.sleep(1)
 
 
 @action("loss", "backup", "delete_vhost", "restore", "resume_shovel", "resume_upstream", lanes=("roles",), lasts=12)

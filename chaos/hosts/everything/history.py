@@ -30,6 +30,9 @@ class Excuse:
     def end(self):
         self.until = time.time()
 
+    def is_open(self):
+        return self.until == math.inf
+
     def withdraw(self):
         self.queues = []
 

@@ -16,6 +16,7 @@ from chaos.hosts.size.sizes import timeout_factor
 from tests.harness.waiting import await_that
 
 VHOST = "shop"
+HOUR = 3600
 PROTOCOL_MAX = "warren.cluster.protocol_max"
 _OLD_PROTOCOL = 7  # The first one with a standby.
 _QUESTION_SECONDS = 5
@@ -28,12 +29,14 @@ class Settings:
     partition_handling: str
     tls: bool
     upgrades: bool = False  # The sites begin with the formats of an old version, and the first round upgrades them.
+    clocks_ahead: int = 0  # Seconds by which the clocks of both sites are wrong until the installation is set up.
 
     @classmethod
     def draw(cls, random):
-        return cls(random.choice(((3, 3), (3, 3), (4, 3), (5, 3))), random.choice((1, 2, 3, 8, 32, 64)),
-                   random.choice(("pause_minority", "pause_minority", "autoheal", "ignore")), random.random() < 0.5,
-                   random.random() < 0.5)
+        nodes, shards = random.choice(((3, 3), (3, 3), (4, 3), (5, 3))), random.choice((1, 2, 3, 8, 32, 64))
+        mode, tls = random.choice(("pause_minority", "pause_minority", "autoheal", "ignore")), random.random() < 0.5
+        # A clock that is behind finds the new certificates not yet valid.
+        return cls(nodes, shards, mode, tls, random.random() < 0.5, random.choice((0, HOUR if tls else -HOUR)))
 
 
 class SiteNetwork:
@@ -78,10 +81,11 @@ class Installation:
         self.folder, network = pathlib.Path(folder), stack.enter_context(contextlib.closing(Network(hosts)))
         self.network = SiteNetwork(network, range(hosts))
         machine = Machine(own_clock=True, faulty_disk=True, tls=settings.tls, is_slow=True, **full_disk.MACHINE)
+        self.timeout_factor = timeout_factor(sum(settings.nodes) * settings.shards)
         self.pair = Pair(folder, network, programs, {
             **full_disk.SETTINGS, stream_protocol.PLUGIN: "true", "warren.plugins.rabbitmq_stomp": "true",
             "shards": settings.shards, "cluster_partition_handling": settings.partition_handling,
-            "warren.cluster.timeout_factor": timeout_factor(sum(settings.nodes) * settings.shards),
+            "warren.cluster.timeout_factor": self.timeout_factor,
             **({PROTOCOL_MAX: _OLD_PROTOCOL} if settings.upgrades else {}),
         }, settings.nodes, machine)
         self.sites = self.pair.active, self.pair.standby
@@ -93,10 +97,15 @@ class Installation:
         stack.callback(self._stop_follower)
         self._active = self.sites[0]
         self.is_old = settings.upgrades  # Until the end of the first round.
+        self.set_clocks(settings.clocks_ahead)
+
+    def set_clocks(self, seconds_ahead):
+        for node in self.pair.nodes:
+            node.set_clock(seconds_ahead)
 
     async def start(self):
         self.remote.start()
-        await self.pair.start()
+        await self.pair.begin_to_copy()
         await_that(self.remote[0].serves, "the third cluster serves clients")
 
     def statuses(self):

@@ -8,27 +8,45 @@ from chaos.hosts.everything import applications
 from chaos.hosts.everything.flows import FLOWS
 from chaos.hosts.everything.judge import STATUS_SECONDS
 from chaos.hosts.everything.operator import GaveUp
+from chaos.hosts.faults import hung_disk
+from chaos.hosts.nodes import Node
 
 
 def _await(operator, wrong):
     """Returns the last result of wrong(), unless it becomes empty in time."""
-    end = time.monotonic() + STATUS_SECONDS
+    end = time.monotonic() + STATUS_SECONDS * operator.installation.timeout_factor
     while (found := wrong()) and time.monotonic() < end:
         operator.sleep(0.5)
     return found
 
 
-def a_node_that_is_not_critical_may_fail(operator):
+def _may_fail(operator, how, fail, end):
+    """A node that is not critical may fail. fail(node) and end(node) begin and end one kind of failure."""
     node = operator.node()
     rows = operator.insist("list_queues", "name", "members")
     replicated = [row["name"] for row in rows if row["name"] in FLOWS and row["members"] != [node.member]]
     if operator.attempt(node, ("check_if_node_is_quorum_critical",)) is None:
         return None
-    node.kill()
-    operator.sleep(0.5)  # Its last confirms arrive.
-    killed_at, confirms = time.time(), operator.history.last_confirms
-    silent = _await(operator, lambda: [queue for queue in replicated if confirms[queue][0] < killed_at])
-    return silent and f"{node.name} was not critical, but the publishers of {silent} get no confirms without it"
+    fail(node)
+    try:
+        operator.sleep(2)  # Its last confirms arrive.
+        failed_at, confirms = time.time(), operator.history.last_confirms
+        silent = _await(operator, lambda: [queue for queue in replicated if confirms[queue][0] < failed_at])
+    finally:
+        end(node)
+    return silent and f"{node.name} was not critical, but the publishers of {silent} get no confirms while {how}"
+
+
+def a_node_may_crash(operator):
+    return _may_fail(operator, "it is down", Node.kill, Node.start)
+
+
+def a_node_may_freeze(operator):
+    return _may_fail(operator, "it is frozen", Node.freeze, Node.thaw)
+
+
+def the_disk_of_a_node_may_hang(operator):
+    return _may_fail(operator, "its disk hangs", lambda node: node.set_disk(delay=hung_disk.FOR_EVER), Node.set_disk)
 
 
 def a_ready_node_serves_clients(operator):
@@ -53,28 +71,60 @@ def the_following_backup_has_all_messages(operator):
         return not plan or int(plan["cut_us"]) < began * 1e6 or any(queue["is_incomplete"] for queue in plan["queues"])
 
     if _await(operator, is_behind):
-        return f"`backup --follow` runs, but has stored no complete cut for {STATUS_SECONDS} s"
+        return "`backup --follow` runs, but stores no complete cut"
     return restore_archive(operator, folder, began, operator.insist)
 
 
-PROMISES = (a_node_that_is_not_critical_may_fail, a_ready_node_serves_clients, the_following_backup_has_all_messages)
+def a_healthy_standby_takes_over(operator):
+    installation, old = operator.installation, operator.installation.active
+
+    def keeps_its_role():
+        operator.attempt(operator.node("standby"), ("standby", "switchover"))
+        installation.statuses()
+        return installation.active is old
+
+    return _await(operator, keeps_its_role) and "`standby check` has succeeded, but no switchover does"
+
+
+def a_single_backup_has_all_messages(operator):
+    began, folder = time.time(), operator.installation.folder / operator.unique()
+    operator.insist("backup", folder)
+    return restore_archive(operator, folder, began, operator.insist)
+
+
+PROMISES = (a_node_may_crash, the_following_backup_has_all_messages, the_disk_of_a_node_may_hang,
+            a_ready_node_serves_clients, a_healthy_standby_takes_over, a_node_may_freeze, a_single_backup_has_all_messages)
+
+
+def _lacking(operator, node, queue, source, until):
+    """Returns the names of the waiting messages of the flow `source` from before `until` that this queue lacks."""
+    history = operator.history
+
+    async def compare():
+        found = {tuple((history.find(source, body) or ())[:2]) for body in await applications.read_all(node, queue)}
+        return [stream.name(number) for stream, number, _ in history.waiting_since(history.round_began, until)
+                if stream.queue == source and (stream, number) not in found and not history.exception_for(stream, number)]
+
+    return operator.call(compare())
+
+
+def confirmed_by_both_sites(operator, promoted, until):
+    """Call it before the old site returns, whose messages would hide a loss."""
+    with contextlib.suppress(amqp.Lost):  # Faults continue.
+        missing = _lacking(operator, promoted, "both-receipts", "both-receipts", until)
+        operator.history.claims["promotion"] += 1
+        return missing and f"the promoted standby lacks {len(missing)} messages that waited for it, such as {missing[0]}"
+    return None
 
 
 def restore_archive(operator, folder, until, run):
     """Restores 'archive' under another name with run(*words). Returns a text if it lacks messages that were confirmed
     before `until`. Raises GaveUp if there is no result."""
-    history, name = operator.history, operator.unique()
-
-    async def lacking():
-        bodies = await applications.read_all(operator.random.choice(operator.installation.active.nodes), name)
-        found = {tuple((history.find("archive", body) or ())[:2]) for body in bodies}
-        return [stream.name(number) for stream, number, _ in history.waiting_since(history.round_began, until)
-                if stream.queue == "archive" and (stream, number) not in found and not history.exception_for(stream, number)]
-
+    name = operator.unique()
     if not run("restore", folder, "--queue", "archive", "--as", name):
         raise GaveUp(f"{folder.name} was not restored")
     try:
-        missing = operator.call(lacking())
+        missing = _lacking(operator, operator.random.choice(operator.installation.active.nodes), name, "archive", until)
     except amqp.Lost as why:
         raise GaveUp(f"the queue that was restored from {folder.name} cannot be read: {why}") from None
     finally:

@@ -11,14 +11,14 @@ OPTIONS = {
     "lasts": Duration(12, "until the disks return"),
 }
 
-_FOR_EVER = 10**6  # Seconds.
+FOR_EVER = 10**6  # Seconds.
 
 
 def inject(fault):
     victims = several(fault)
     fault.tells(names(fault, victims))
     for victim in victims:
-        fault.cluster[victim].set_disk(delay=_FOR_EVER)
+        fault.cluster[victim].set_disk(delay=FOR_EVER)
     try:
         yield fault.options.lasts
     finally:
