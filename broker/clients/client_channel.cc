@@ -30,7 +30,13 @@ amqp::ReplyError InExclusiveUse(const cluster::Queue& queue) {
   return Refuse(ReplyCode::kAccessRefused, NameInVhost(queue) + " in exclusive use");
 }
 
+// Ends the connection, so that libraries which recover by themselves subscribe again.
 amqp::ReplyError Leaderless(const cluster::Queue& queue) {
+  if (queue.copy_of) {
+    return Refuse(
+        ReplyCode::kInternalError,
+        NameInVhost(queue) + " does not answer: a restore or a promotion has not opened it yet");
+  }
   return Refuse(ReplyCode::kInternalError,
                 NameInVhost(queue) + " does not answer: it has no leader");
 }

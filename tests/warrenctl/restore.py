@@ -108,6 +108,14 @@ class RestoreTest(_Test):
         self.assertEqual((states["orders"], states["limited"]), ("restoring", "running"))
         self.assertIn("unfinished_restore", findings)
 
+    def test_a_consumer_learns_that_its_queue_is_being_restored(self):
+        self.back_up_shop()
+        self.node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(self.node):
+            client = self.node.client()
+        client.say("basic.consume", {"queue": "orders"})
+        self.assertIn("a restore or a promotion has not opened it yet", str(client.next(TIMEOUT).fields["reply-text"]))
+
     def test_other_queues_are_served_until_the_restore_is_given_up(self):
         self.back_up_shop()
         node = self.node
