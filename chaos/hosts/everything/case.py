@@ -201,6 +201,7 @@ class _Run:
             if not filled and not unread and history.owed().keys() <= {"prices"}:
                 break
         applications.read_backlogs(False)
+        history.in_stream -= unread  # Later rounds do not wait for them.
         history.problems["lost"] += sorted(f"{stream.name(number)} is no longer in the stream" for stream, number in unread)
         return f"these queues keep messages: {filled}" if filled else None
 
