@@ -163,14 +163,26 @@ void QueueReconciler::Compare() {
   }
   found_ = {};
   queues_.ForEachRecord([&](const QueuePointer& queue) {
-    const bool is_missing = !here.contains(queue->group) && !queue->has_moved;
-    if (is_missing && IsResponsibleFor(queue->members)) missing.push_back(queue);
+    if (here.contains(queue->group)) return;
+    // A node has stopped between the deletions of the group and of the record.
+    const bool was_deleted = queue->is_durable() && platform_.shard->WasRemoved(queue->group);
+    if (queue->has_moved ? was_deleted : IsResponsibleFor(queue->members)) missing.push_back(queue);
   });
   std::sort(missing.begin(), missing.end(), [](const QueuePointer& a, const QueuePointer& b) {
     // Not in the order of the hash table, so that runs of the simulator are reproducible.
     return a->group < b->group;
   });
-  for (const QueuePointer& queue : missing) Create(queue, Origin::kMissing);
+  const auto retry = [this](const cluster::Outcome& outcome) {
+    must_compare_again_ |= outcome.error.has_value();
+  };
+  for (const QueuePointer& queue : missing) {
+    if (queue->has_moved) {
+      platform_.catalog->SubmitHere(cluster::DeleteQueue{queue->vhost, queue->name, queue->group},
+                                    retry);
+    } else {
+      Create(queue, Origin::kMissing);
+    }
+  }
   CheckOwners();
   for (const auto& [group, tombstone] : deleted) {
     if (IsResponsibleFor(tombstone.members)) DeleteGroup(tombstone);

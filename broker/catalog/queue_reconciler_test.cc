@@ -289,6 +289,25 @@ TEST_F(QueueReconcilerTest, InterruptedDeletionIsCompletedWhenThereIsAMajority) 
   }));
 }
 
+TEST_F(QueueReconcilerTest, InterruptedDeletionOfAMovedQueueIsCompletedAfterARestart) {
+  node_.Start();
+  cluster::DeclareQueue command = QueueNamed("q");
+  command.arguments.Set("x-queue-type", "quorum");
+  const auto queue = Declare(command);
+  const cluster::NodeId self(1);
+  Submit(cluster::PlaceQueue{.group = queue->group, .members = {self, cluster::NodeId(2)}});
+  Submit(cluster::PlaceQueue{.group = queue->group, .members = {self}});
+  ASSERT_TRUE(node_.Find("q")->has_moved);
+  node_.node().Do(node_.host().shard(), [&](replication::Shard& shard) {
+    shard.Ask(queue->group, {self}, queue::Remove{}, absl::Minutes(1),
+              [](const replication::Reply&) {});
+  });
+  ASSERT_TRUE(CatalogNode::Await([&] { return !node_.HasGroup(queue->group); }));
+  node_.Stop();
+  node_.Start();
+  EXPECT_TRUE(CatalogNode::Await([&] { return node_.Find("q") == nullptr; }));
+}
+
 TEST_F(QueueReconcilerTest, UnknownGroupIsKept) {
   node_.Start();
   const GroupId stray(1'000'000);
