@@ -190,6 +190,13 @@ TEST_F(RuleTest, QueueWithoutLeaderIsCriticalUnlessItsNodeRestarts) {
   EXPECT_THAT(Found(), ElementsAre("critical queue_unavailable q", "warning node_down c"));
 }
 
+TEST_F(RuleTest, QueueWithoutLeaderOnRunningNodesNamesBothRemedies) {
+  Queue("q").has_leader = false;
+  EXPECT_THAT(Found(), ElementsAre("critical queue_unavailable q"));
+  EXPECT_THAT(First().next_step, HasSubstr("resume_voting"));
+  EXPECT_THAT(First().next_step, HasSubstr("recover_majority"));
+}
+
 TEST_F(RuleTest, AlarmsAndFullQueuesBlockPublishers) {
   Merge("refused_as_full {earlier: 3 later: 4}", &Queue("q").traffic);
   record_->config.max_length = 10;

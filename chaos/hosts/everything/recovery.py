@@ -97,10 +97,17 @@ class Recovery:
                 self._on_active("restore", "--abort")
             elif finding["severity"] != "critical" or finding["kind"] not in _OUTAGES:
                 continue
+            elif "resume_voting" in finding["next_step"] and self._resume_voting(finding["name"]):
+                pass
             elif "recover_majority" in finding["next_step"] and self._history.gone_back:
                 self._on_active("recover_majority", "--for-good")
             return f"`doctor` reports {finding}"
         return None
+
+    def _resume_voting(self, queue):
+        """Returns whether a node has accepted the command."""
+        return any(self._operator.attempt(node, ("resume_voting",)) is not None for node in self._installation.active.nodes
+                   if any(fields.get("queue") == queue for _, fields in node.entries("group.cannot_vote")))
 
     def _await_service(self):
         self._served_at = self._served_at or time.time()

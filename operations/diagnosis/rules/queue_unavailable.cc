@@ -24,8 +24,9 @@ void FindQueueUnavailable(const Observation& seen, Findings* found) {
       finding.summary = "A queue has no leader although its nodes run";
       finding.evidence = "Clients can neither publish to it nor consume from it.";
       finding.next_step =
-          "If one of its nodes was removed or replaced, `warrenctl recover_majority` shows what "
-          "can be saved. Otherwise read the logs of its nodes.";
+          "If a node has logged group.cannot_vote for it, run `warrenctl resume_voting` there; of "
+          "two, choose the one whose disk is undamaged. If one of its nodes was removed or "
+          "replaced, `warrenctl recover_majority` shows what can be saved.";
     } else {
       finding.summary = "A queue is unavailable because its nodes are down";
       finding.evidence = absl::StrCat("It has ", CountText(queue.record->members.size(), "replica"),
