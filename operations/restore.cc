@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <future>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -18,6 +18,7 @@
 
 #include "base/notification.h"
 #include "base/status_macros.h"
+#include "base/thread_name.h"
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
@@ -549,15 +550,17 @@ absl::Status ExecuteTogether(const Context& context, const RestoreStep& batch,
       !std::ranges::all_of(batch.together(), is_of_one_queue)) {
     return absl::InvalidArgumentError("these steps of a restore cannot run together");
   }
-  std::vector<std::future<absl::StatusOr<StepResult>>> running;
+  std::vector<absl::StatusOr<StepResult>> outcomes(static_cast<size_t>(batch.together_size()));
+  std::vector<std::thread> threads;
   for (const RestoreStep& step : batch.together()) {
-    running.push_back(std::async(std::launch::async | std::launch::deferred, [&context, &step] {
-      return ExecuteOneStep(context, step, nullptr);
-    }));
+    threads.emplace_back([&context, &step, &outcome = outcomes[threads.size()]] {
+      base::NameThisThread("restore");
+      outcome = ExecuteOneStep(context, step, nullptr);
+    });
   }
+  for (std::thread& thread : threads) thread.join();
   absl::Status status;
-  for (auto& each : running) {
-    absl::StatusOr<StepResult> result = each.get();
+  for (absl::StatusOr<StepResult>& result : outcomes) {
     status.Update(result.status());
     if (result.ok()) results->push_back(*std::move(result));
   }
