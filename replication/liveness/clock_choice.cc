@@ -23,7 +23,8 @@ constexpr absl::Duration kExpectedVoterWait = absl::Seconds(2);
 // 1970.
 constexpr absl::Time kLogTimeMin = absl::FromUnixSeconds(946'684'800);  // The year 2000.
 // After a crash, the log may be this much ahead of a machine that starts without a valid clock.
-constexpr absl::Duration kRecordInterval = absl::Minutes(10);
+// So long, messages do not age, and backups show no later time.
+constexpr absl::Duration kRecordInterval = absl::Seconds(20);
 
 struct ZeroRange {
   absl::Time earliest;

@@ -94,6 +94,17 @@ TEST_F(ClockChoiceTest, AMachineThatStartsIn1970ContinuesTheLogClock) {
   EXPECT_EQ(Choose({}, 1), Clocks(kTrue, absl::UnixEpoch()));
 }
 
+TEST_F(ClockChoiceTest, ACrashWithAClockThatIsBehindSetsTheLogClockBackOnlyBySeconds) {
+  Choose({}, 1);
+  ClockRecord stored;
+  for (int second = 0; second < 500; ++second) {
+    now_ = now_ + absl::Seconds(1);
+    stored = clock_.TakeRecord(now_).value_or(stored);
+  }
+  Start(kTrue - kJump, stored);
+  EXPECT_GE(Choose({}, 1)->log, kTrue - absl::Seconds(20));
+}
+
 TEST_F(ClockChoiceTest, OneRunningNodeOutranksAMajorityOfNewOnes) {
   const absl::Time log = kTrue - kJump;
   EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0)}, 3), Clocks(kTrue, kTrue));
