@@ -9,6 +9,7 @@
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/catalog/stranded.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 
@@ -20,6 +21,13 @@ namespace {
 
 // The members are then read again, and the probe is repeated. Its answer needs only a round trip.
 constexpr absl::Duration kProbeTimeout = absl::Seconds(10);
+
+// The reconciler's own records are no proof: until a partition is healed, a queue that this node
+// has declared alone hides the cluster's queue of the same name.
+bool WasDeleted(const cluster::State& state, GroupId group) {
+  return group >= cluster::kFirstQueueGroup && group < state.next_group() &&
+         state.FindQueue(group) == nullptr;
+}
 
 }  // namespace
 
@@ -218,8 +226,8 @@ void QueueReconciler::CollectLeaderless() {
 void QueueReconciler::CreateMissingReplicas(std::vector<GroupId> groups) {
   // The reverse: a late message can create a replica of a deleted queue on a node without a log.
   for (const GroupId group : groups) {
-    if (group < cluster::kFirstQueueGroup || queues_.FindRecord(group) != nullptr ||
-        group >= platform_.catalog->catalog()->state().next_group())
+    if (queues_.FindRecord(group) != nullptr ||
+        !WasDeleted(platform_.catalog->catalog()->state(), group))
       continue;
     platform_.node->Post(platform_.node->ShardOfGroup(group),
                          [group](Shard& shard) { shard.DeleteEmptyReplica(group); });
@@ -246,8 +254,10 @@ void QueueReconciler::CreateMissingReplicas(std::vector<GroupId> groups) {
 // The catalog has no queue for the group.
 void QueueReconciler::HandleUnknown(const Found& found) {
   const GroupId group = found.group;
+  const cluster::State& state = platform_.catalog->catalog()->state();
+  if (state.FindQueue(group) != nullptr) return;  // Hidden; see WasDeleted().
   // The replica was created just before its queue was deleted.
-  if (found.is_empty && group < platform_.catalog->catalog()->state().next_group()) {
+  if (found.is_empty && WasDeleted(state, group)) {
     platform_.node->Post(platform_.node->ShardOfGroup(group),
                          [group](Shard& shard) { shard.DeleteEmptyReplica(group); });
   } else if (quarantined_.insert(group).second) {
