@@ -185,8 +185,11 @@ void QueueReconciler::Compare() {
   };
   for (const QueuePointer& queue : missing) {
     if (queue->has_moved) {
-      platform_.catalog->SubmitHere(cluster::DeleteQueue{queue->vhost, queue->name, queue->group},
-                                    retry);
+      cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
+      // Nobody knows who has removed the group, so a standby must set its copy aside.
+      command.is_unavailable =
+          platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
+      platform_.catalog->SubmitHere(command, retry);
     } else {
       Create(queue, Origin::kMissing);
     }
