@@ -8,6 +8,7 @@ namespace warren::federation {
 namespace {
 
 constexpr absl::Duration kFormerNameLasts = absl::Hours(24);
+constexpr absl::Time kRetired = absl::UnixEpoch();
 constexpr absl::Duration kStorePause = absl::Seconds(1);
 
 struct FormerNamesRecord {
@@ -56,28 +57,40 @@ void FormerNames::NoteRename(std::string link, std::string former, absl::Time no
   stores_at_ = now;
 }
 
+void FormerNames::NoteRetired(std::string link, std::string former, absl::Time now) {
+  unstored_[{std::move(link), std::move(former)}] = kRetired;
+  stores_at_ = now;
+}
+
 FormerNames::Entries FormerNames::Update(const std::string& name, const std::string& stored,
                                          absl::Time now) {
   FormerNamesRecord record = ParseFormerNames(stored);
-  const auto is_over = [&](const auto& entry) {
-    return entry.second <= now || entry.first.second == name;
+  const auto is_stored = [&record](const auto& entry) {
+    const auto found = record.entries.find(entry.first);
+    return found != record.entries.end() && (found->second == kRetired || entry.second != kRetired);
   };
   const auto was_renamed = [&record](const auto& entry) {
     return entry.first.second == record.name;
   };
   if (record.name == name) {
-    std::erase_if(unstored_,
-                  [&record](const auto& entry) { return record.entries.contains(entry.first); });
+    std::erase_if(unstored_, is_stored);
   } else if (std::ranges::none_of(unstored_, was_renamed)) {
     record.entries.clear();
   }
-  std::erase_if(unstored_, is_over);
-  std::erase_if(record.entries, is_over);
+  // A retired entry stays until the next rename, so that a slow node does not store it again.
+  const auto is_void = [&](const auto& entry) {
+    return entry.first.second == name || (entry.second <= now && entry.second != kRetired);
+  };
+  const auto is_over = [now](const auto& entry) { return entry.second <= now; };
+  if (record.name != name) std::erase_if(record.entries, is_over);
+  std::erase_if(unstored_, is_void);
+  std::erase_if(record.entries, is_void);
   for (const auto& [key, until] : unstored_) record.entries[key] = until;
   if (!unstored_.empty() && now >= stores_at_) {
     stores_at_ = now + kStorePause;
     store_(SerializeFormerNames(name, record.entries));
   }
+  std::erase_if(record.entries, is_over);
   return std::move(record.entries);
 }
 

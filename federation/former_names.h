@@ -14,7 +14,8 @@ namespace warren::federation {
 // name may be a clone, whose source still needs the upstream queues.
 //
 // The value of cluster::kFormerNamesParameter is {"name": CURRENT, "links": [[LINK, FORMER,
-// UNTIL]]}, with seconds since 1970. It is void if the cluster uses another name than CURRENT.
+// UNTIL]]}, with seconds since 1970; 0 after the retirement. It is void if the cluster uses another
+// name than CURRENT.
 //
 // Threads: one.
 class FormerNames {
@@ -25,6 +26,8 @@ class FormerNames {
   explicit FormerNames(std::function<void(std::string)> store) : store_(std::move(store)) {}
 
   void NoteRename(std::string link, std::string former, absl::Time now);
+  // Another cluster may take the name from now on. Call Update() afterwards.
+  void NoteRetired(std::string link, std::string former, absl::Time now);
 
   // Returns the entries for a cluster that now uses `name`, and stores those that are missing.
   // `stored` is the value of the parameter.

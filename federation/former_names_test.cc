@@ -41,6 +41,16 @@ TEST_F(FormerNamesTest, ANameIsRememberedForADayAfterTheRename) {
   EXPECT_EQ(AfterRestart("b"), "c");
 }
 
+TEST_F(FormerNamesTest, ARetiredNameIsForgottenAlsoByASlowNode) {
+  FormerNames slow([](const std::string&) { ADD_FAILURE() << "the rename is stored"; });
+  slow.NoteRename("link", "a", now_);
+  Rename("a", "b");
+  node_.NoteRetired("link", "a", now_);
+  EXPECT_EQ(Update(node_, "b"), "");
+  EXPECT_EQ(Update(slow, "b"), "");
+  EXPECT_EQ(AfterRestart("b"), "");
+}
+
 TEST_F(FormerNamesTest, ACloneWithAnotherNameHasNoFormerOnes) {
   Rename("a", "b");
   EXPECT_EQ(AfterRestart("drill"), "");

@@ -263,7 +263,8 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   };
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get()))
     AddCleanups(*exchange, now.was_in_use, former_names, &spec);
-  now.owns_queue = spec.retirement != nullptr;
+  // The cluster from which a name is inherited may still run.
+  now.owns_queue = spec.retirement != nullptr && data->federation_name == data->cluster;
   known->emplace(spec.id, std::move(now));
   return spec;
 }
@@ -282,6 +283,7 @@ FormerNames::Entries FederationProvider::FindFormerNames(const broker::Topology&
 
 std::vector<links::LinkSpec> FederationProvider::List(
     const std::shared_ptr<const broker::Topology>& topology) {
+  listed_ = topology;
   Listing listing;
   listing.cluster = platform_.cluster_name(*topology);
   listing.federation_name = broker::FederationName(*topology, listing.cluster);
@@ -302,6 +304,16 @@ std::vector<links::LinkSpec> FederationProvider::List(
   std::sort(specs.begin(), specs.end(),
             [](const links::LinkSpec& a, const links::LinkSpec& b) { return a.id < b.id; });
   return specs;
+}
+
+bool FederationProvider::OnFinished(const links::LinkSpec& link) {
+  if (link.id.component != kComponent || link.source_objects.empty() ||
+      platform_.former_names == nullptr)
+    return true;
+  platform_.former_names->NoteRetired(ShortId(link.id), link.source_objects,
+                                      base::SystemClock().WallNow());
+  FindFormerNames(*listed_, broker::FederationName(*listed_, platform_.cluster_name(*listed_)));
+  return true;
 }
 
 std::string ShortId(const links::LinkId& id) {

@@ -41,6 +41,7 @@ class FederationProvider final : public links::LinkProvider {
 
   std::vector<links::LinkSpec> List(
       const std::shared_ptr<const broker::Topology>& topology) override;
+  bool OnFinished(const links::LinkSpec& link) override;
 
  private:
   // The state of a link that List() keeps for its next call.
@@ -65,6 +66,7 @@ class FederationProvider final : public links::LinkProvider {
 
   const Platform platform_;
   std::map<links::LinkId, Known> known_;
+  std::shared_ptr<const broker::Topology> listed_;  // By the last List().
 };
 
 // A short id of a link, for commands: eight hexadecimal digits, as in RabbitMQ.

@@ -36,6 +36,14 @@ std::vector<const LinkSpec*> NewRetirements(const LinkSpec* old, const LinkSpec&
   return due;
 }
 
+// Returns the retirements of former objects that `spec` no longer has: another node has done them.
+std::vector<const LinkSpec*> EndedRetirements(const LinkSpec* old, const LinkSpec& spec) {
+  if (old == nullptr || old->retirement == nullptr || spec.retirement == nullptr) return {};
+  std::vector<const LinkSpec*> ended = NewRetirements(&spec, *old);
+  std::erase(ended, spec.retirement.get());
+  return ended;
+}
+
 }  // namespace
 
 LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
@@ -43,7 +51,6 @@ LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
       cleanup_platform_(platform_),
       self_(self),
       assignment_(self, absl::ZeroDuration()) {
-  cleanup_platform_.finished = nullptr;
   cleanup_platform_.changed = nullptr;  // The old definition has no state any more.
 }
 
@@ -56,13 +63,19 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
   // Every node remembers the retirement, because the link may move before it runs again.
   for (const LinkSpec& spec : specs_) {
     if (spec.make_logic == nullptr) continue;
-    for (const LinkSpec* const due : NewRetirements(FindSpec(earlier, spec.id), spec)) {
-      const auto is_same = [due](const Cleanup& each) {
-        return each.spec.id == due->id && each.spec.source_objects == due->source_objects;
-      };
-      if (std::ranges::any_of(cleanups_, is_same)) continue;
+    const LinkSpec* const old = FindSpec(earlier, spec.id);
+    const auto is_for = [&spec](const Cleanup& each, const LinkSpec& retirement) {
+      return each.spec.id == spec.id && each.spec.source_objects == retirement.source_objects;
+    };
+    for (const LinkSpec* const due : NewRetirements(old, spec)) {
+      if (std::ranges::any_of(cleanups_, [&](const Cleanup& each) { return is_for(each, *due); }))
+        continue;
       cleanups_.push_back(
           {.spec = *due, .awaits_link_until = platform_.clock->Now() + due->retries_for});
+    }
+    for (const LinkSpec* const done : EndedRetirements(old, spec)) {
+      cleanups_.remove_if(
+          [&](const Cleanup& each) { return each.runner == nullptr && is_for(each, *done); });
     }
   }
   shared_.clear();

@@ -101,6 +101,8 @@ links::LinkPlatform LinkHost::Platform() {
     Connect(to, std::move(opened));
   };
   platform.finished = [this](const links::LinkSpec& link) {
+    if (link.retries_for != absl::InfiniteDuration())
+      return;  // It has cleaned up after another one.
     world_.timeline().Violated("LinksDoNotFinish",
                                fmt::format("link {} has ended without a limit", link.id.name));
   };
