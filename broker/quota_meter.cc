@@ -53,6 +53,7 @@ void QuotaMeter::Tick() {
 }
 
 void QuotaMeter::OnQuotaSet() {
+  shard_.CollectChanges();  // Idle queues were measured without their memory.
   measure_all_at_ = {};
   Tick();
 }

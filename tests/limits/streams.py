@@ -40,6 +40,18 @@ class StreamNeighboursTest(unittest.TestCase):
     def used_memory(self):
         return self.node.api("GET", "/vhost-quotas/%2F")[1][0]["quotas"]["max-memory-bytes"]["used"] or 0
 
+    def test_a_new_quota_counts_the_memory_of_an_idle_stream(self):
+        app = self.connect()
+        for number in range(1000):
+            app.send("store_offset", f"{number:0255}", "s", u64(1))
+        app.store_offset("s", "known", 1)
+        app.declare_publisher(0, "s")
+        app.append(0, 1, entry(b"last"))
+        await_that(lambda: self.node.api("GET", "/vhost-quotas/%2F")[1][0]["quotas"]["max-stored-bytes"]["used"],
+                   "the stream is measured without a quota")
+        self.node.ctl("set_vhost_limits", '{"max-memory-bytes": 2000000}')
+        await_that(lambda: self.used_memory() > 150_000, "the names are measured")
+
     def test_new_names_need_room_but_known_offsets_are_still_stored(self):
         app, named = self.connect(), self.connect()
         named.declare_publisher(0, "s", "new")
