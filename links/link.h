@@ -103,7 +103,8 @@ struct LinkSpec {
   // Links that delete these objects, and end with LinkRun::Finish(). If this node stops earlier,
   // the objects remain. Both may be null; see CleanupOf().
   std::shared_ptr<const LinkSpec> removal{};  // Starts when the definition is deleted.
-  // Starts when `source_objects` changes. Moves the messages that wait there first.
+  // Starts when `source_objects` changes. Moves the messages that wait there first. Its own
+  // `retirement`, and so on, are those of former objects, which are due now.
   std::shared_ptr<const LinkSpec> retirement{};
   // If an attempt fails later than this after the start of the link, there is no further attempt.
   absl::Duration retries_for = absl::InfiniteDuration();

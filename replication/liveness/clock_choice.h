@@ -80,7 +80,7 @@ class ClockChoice {
   ClusterClocks own() const { return {.log = log_, .wall = machine_.wall}; }
 
   ClockRecord Record(base::MonotonicTime now) const;
-  // Returns Record() if it must be stored: after a step, and every ten minutes.
+  // Returns Record() if it must be stored: after a step, and every 20 s.
   std::optional<ClockRecord> TakeRecord(base::MonotonicTime now);
 
  private:
