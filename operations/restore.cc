@@ -593,7 +593,7 @@ absl::StatusOr<RestoreReply> ExecuteRestoreStep(const Context& context, const Re
   }
   std::vector<StepResult> results;
   absl::Status status = ExecuteTogether(context, step, &results);
-  // An error carries no warning about a limit. These queues wait for the repetition, which warns.
+  // An error cannot warn about a queue above its length limit, so the repeated restore opens it.
   if (!status.ok())
     std::erase_if(results, [](const auto& each) { return each.reply.exceeds_limit(); });
   status.Update(MarkTakenOver(context, results, by));

@@ -186,7 +186,7 @@ void QueueReconciler::Compare() {
   for (const QueuePointer& queue : missing) {
     if (queue->has_moved) {
       cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
-      // Nobody knows who has removed the group, so a standby must set its copy aside.
+      // This node cannot tell why the group was removed, so a standby must set its copy aside.
       command.is_unavailable =
           platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
       platform_.catalog->SubmitHere(command, retry);
@@ -258,7 +258,7 @@ void QueueReconciler::CreateMissingReplicas(std::vector<GroupId> groups) {
 void QueueReconciler::HandleUnknown(const Found& found) {
   const GroupId group = found.group;
   const cluster::State& state = platform_.catalog->catalog()->state();
-  if (state.FindQueue(group) != nullptr) return;  // Hidden; see WasDeleted().
+  if (state.FindQueue(group) != nullptr) return;  // A namesake hides it; see WasDeleted().
   // The replica was created just before its queue was deleted.
   if (found.is_empty && WasDeleted(state, group)) {
     platform_.node->Post(platform_.node->ShardOfGroup(group),
