@@ -73,6 +73,8 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
       cleanups_.push_back(
           {.spec = *due, .awaits_link_until = platform_.clock->Now() + due->retries_for});
     }
+    // The record of a rename also ends after a day. The link's own node must wait longer.
+    if (runners_.contains(spec.id)) continue;
     for (const LinkSpec* const done : EndedRetirements(old, spec)) {
       cleanups_.remove_if(
           [&](const Cleanup& each) { return each.runner == nullptr && is_for(each, *done); });
