@@ -184,8 +184,8 @@ void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool d
   BookedConsumer* booked = consumers_.Find(consumer);
   if (booked == nullptr || consumer.IsNone() || booked->prefetch > 0) return;
   // Returned messages come before newer ones, so the queue must have them back before it serves the
-  // new credit. Acknowledgements (those with a deadline) may follow later.
-  if (!settle_by_) SealSettles();
+  // new credit. Acknowledgements precede it too, so that a crash repeats no more than the prefetch.
+  SealSettles();
   booked->credit_left += credit;
   UnresolvedCommand command;
   command.consumer = consumer;

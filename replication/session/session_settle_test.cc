@@ -80,6 +80,20 @@ TEST_F(SessionSettleTest, MessagesReturnBeforeNewCreditIsGranted) {
   EXPECT_TRUE(std::holds_alternative<queue::GrantCredit>(host_.sent[1].parsed));
 }
 
+// Otherwise a crash could repeat more messages than the consumer's prefetch.
+TEST_F(SessionSettleTest, DelayedAcknowledgementsPrecedeTheCreditThatTheyFree) {
+  SessionConfig config = ConfigWithLongTimeouts();
+  config.settle_delay = absl::Milliseconds(100);
+  Open(config);
+  AttachWithConsumer(0);
+  session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
+  session_->GrantCredit(kConsumer, 1, false);
+  session_->Flush();
+  ASSERT_EQ(host_.sent.size(), 2u);
+  EXPECT_TRUE(std::holds_alternative<queue::Settle>(host_.sent[0].parsed));
+  EXPECT_TRUE(std::holds_alternative<queue::GrantCredit>(host_.sent[1].parsed));
+}
+
 TEST_F(SessionSettleTest, AttachmentReportsLateSettlements) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
