@@ -1,4 +1,5 @@
 // One catalog on three nodes.
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <memory>
@@ -11,6 +12,7 @@
 
 #include "broker/catalog/cluster_state_monitor.h"
 #include "broker/catalog/testing/catalog_node.h"
+#include "raft/codec.h"
 #include "replication/session/queue_replica.h"
 
 namespace warren::broker {
@@ -130,6 +132,49 @@ TEST_F(CatalogClusterTest, SeveralNodesCanJoinWhileAnotherIsDown) {
   CatalogNode fifth(5, &hub_);
   fifth.Join(*nodes_[0]);  // Returns when the node has the catalog.
   EXPECT_EQ(Voters(), 3u);
+}
+
+// A node that has recorded a group as removed makes the other members delete it.
+TEST_F(CatalogClusterTest, AQueueThatANamesakeHidesIsNotTakenForDeleted) {
+  CatalogNode& alone = *nodes_[2];
+  alone.host().SetServiceState(cluster::ServiceState::kProvisional);
+  ASSERT_NE(Declare(alone, QueueNamed("q")), nullptr);
+  const cluster::GroupId hidden = Declare(*nodes_[0], QueueNamed("q"))->group;
+  ASSERT_TRUE(CatalogNode::Await([&] {
+    bool is_known = false;
+    alone.node().Do(alone.host().shard(), [&](replication::Shard&) {
+      is_known = alone.host().catalog()->state().FindQueue(hidden) != nullptr;
+    });
+    return is_known;
+  }));
+
+  raft::Message heartbeat;  // Creates an empty replica.
+  heartbeat.type = raft::MessageType::kHeartbeat;
+  heartbeat.from = cluster::NodeId(2);
+  heartbeat.to = cluster::NodeId(3);
+  heartbeat.term = raft::Term(2);
+  const replication::ShardNo owner = alone.node().ShardOfGroup(hidden);
+  alone.node().Do(owner, [&](replication::Shard& shard) {
+    shard.Handle(replication::FromPeer{
+        .from = heartbeat.from,
+        .messages = {{.kind = replication::EnvelopeKind::kRaft,
+                      .shard = 0,
+                      .group = hidden,
+                      .body = raft::EncodeMessage(hidden, heartbeat).Flatten()}}});
+  });
+  ASSERT_TRUE(CatalogNode::Await([&] { return alone.HasGroup(hidden); }));
+  alone.KeepQueues();
+  nodes_[1]->Stop();  // So the reconciler compares all groups with the catalog.
+  ASSERT_TRUE(CatalogNode::Await([&] {
+    bool trusts = true;
+    alone.node().Do(alone.host().shard(),
+                    [&](replication::Shard& shard) { trusts = shard.Trusts(heartbeat.from); });
+    return !trusts;
+  }));
+  for (int tick = 0; tick < 50; ++tick) alone.KeepQueues();
+  alone.node().Do(owner,
+                  [&](replication::Shard& shard) { EXPECT_FALSE(shard.WasRemoved(hidden)); });
+  EXPECT_TRUE(alone.HasGroup(hidden));
 }
 
 // Otherwise threads of this node would wait for the timeout of 30 seconds.
