@@ -95,6 +95,10 @@ absl::Status RunBalance(Call& call) {
     output.EndRows("no queues");
     if (output.WritesText()) {
       output.Write(absl::StrCat("\n", SectionText("Not consumed, in all", balance.totals()),
+                                balance.lacks_former_nodes()
+                                    ? "Only the present nodes have counted. Removed nodes or "
+                                      "another cluster may have counted more.\n"
+                                    : "",
                                 LossesText(balance)));
     }
   }

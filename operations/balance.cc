@@ -143,12 +143,13 @@ uint64_t CountUnconsumed(const std::vector<broker::QueueRow>& queues) {
   return sum;
 }
 
-// Returns whether former nodes or another site may have had losses.
+// Returns whether removed nodes, or another site may have had losses.
 bool HasFormerNodes(const Context& context) {
   bool has_any = false;
   context.LookAtState([&has_any](const cluster::State& state) {
-    has_any = !state.former_members().empty() || state.site()->role != cluster::SiteRole::kAlone ||
-              state.site()->epoch != 0;
+    const cluster::SiteRole role = state.site()->role;
+    has_any = !state.former_members().empty() || state.site()->epoch != 0 ||
+              (role != cluster::SiteRole::kAlone && role != cluster::SiteRole::kActive);
   });
   return has_any;
 }
@@ -310,6 +311,9 @@ absl::StatusOr<api::Balance> GetBalance(const Context& context,
     balance.set_recent_since_ms(std::max(balance.recent_since_ms(), ledger.started_ms()));
   for (const std::string& node : report.missing.Names(Absence::kDown))
     balance.add_missing_nodes(node);
+  const auto is_restored = [](const auto& queue) { return queue->user.starts_with("restore "); };
+  balance.set_lacks_former_nodes(HasFormerNodes(context) ||
+                                 std::ranges::any_of(queues, is_restored));
   return balance;
 }
 

@@ -45,6 +45,7 @@ net::HttpResponse AnswerBalance(const Context& context, const Request& request,
     for (const api::QueueBalance& each : balance->queues()) queues.push_back(BalanceToJson(each));
     answer["queues"] = std::move(queues);
     answer["totals"] = EntriesToJson(balance->totals());
+    answer["lacks_former_nodes"] = balance->lacks_former_nodes();
   }
   answer["vhost"] = Text(balance->vhost());
   answer["lost"] = LossesToJson(request, balance->lost());

@@ -252,10 +252,13 @@ class OlderProceduresTest(BalanceCase):
         a, _, c = nodes.values()
         declare(c, "single", {"x-queue-type": "classic"}).close()
         nodes.await_votes()
+        self.assertFalse(a.api("GET", "/balance/%2F")[1]["lacks_former_nodes"])
         c.kill()
         c.wipe()
         c.start()
         self.assertEqual([each["queue"] for each in self.await_lost(a, "its node")], ["single"])
+        self.assertTrue(a.api("GET", "/balance/%2F")[1]["lacks_former_nodes"])
+        self.assertIn("Removed nodes or another cluster may have counted more", a.attempt("balance").stdout)
 
     def test_a_restore_keeps_the_counts(self):
         old, new = (self.enterContext(Node(name, management=True)) for name in ("old", "new"))
@@ -265,6 +268,7 @@ class OlderProceduresTest(BalanceCase):
         new.ctl("restore", backup)
         self.await_queue(new, "q", **self.WANTED)
         self.assertEqual(new.api("GET", "/balance/%2F")[1]["lost"], [])
+        self.assertTrue(new.api("GET", "/balance/%2F")[1]["lacks_former_nodes"])
 
     def test_a_failover_keeps_the_counts_and_is_an_entry(self):
         sites = self.enterContext(Sites(management=True))
@@ -286,7 +290,9 @@ class OlderProceduresTest(BalanceCase):
         sites = self.enterContext(Sites(management=True))
         self.fill(sites.east.node)
         sites.await_copy()
+        self.assertFalse(sites.east.node.api("GET", "/balance/%2F")[1]["lacks_former_nodes"])
         sites.switchover()
+        self.assertTrue(sites.west.node.api("GET", "/balance/%2F")[1]["lacks_former_nodes"])
         self.assertEqual(self.await_queue(sites.west.node, "q", **self.WANTED)["lost"], [])
         self.assertTrue(sites.west.node.api("GET", "/vhosts/%2F/find-message?id=m")[1]["are_losses_a_sample"])
 

@@ -132,13 +132,16 @@ export const Losses = ({ name, vhost, of, hasQueues = true }: LossesProps) => (
 function Totals({ of }: { of: Row }) {
   const sum = sumOf(of.totals);
   const format = (messages: unknown) =>
-    of.missing_nodes.length > 0 ? atLeast(count(messages)) : count(messages);
+    of.missing_nodes.length > 0 || of.lacks_former_nodes ? atLeast(count(messages)) : count(messages);
   return (
     <div class="totals">
       <h3>
         Not consumed, in all <b>{format(sum)}</b>
       </h3>
       <Ways of={of.totals} scale={sum} format={format} />
+      {of.lacks_former_nodes && (
+        <p class="hint">Removed nodes or another cluster may have counted more.</p>
+      )}
     </div>
   );
 }
