@@ -1,6 +1,7 @@
 #include "links/forwarder.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,8 +19,9 @@ namespace {
 namespace client = amqp::client;
 
 // A queue refuses a message if its position is so old that the queue cannot tell whether it has
-// stored the message already. So one in this many attempts is made without the position: a possible
-// duplicate is better than a message that never arrives.
+// stored the message already. The next attempt is then made without the position: a possible
+// duplicate is better than a message that never arrives. Older versions do not report that reason,
+// so one in this many attempts is made without the position anyway.
 constexpr uint32_t kNacksPerUncheckedAttempt = 60;
 constexpr size_t kAlwaysAcceptedBytes = 1024;
 constexpr absl::Duration kWatchInterval = absl::Seconds(5);
@@ -212,7 +214,8 @@ void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoin
   };
   const bool is_planted =
       message.nacks > 0 && base::IsPlanted<LinkBug::kRetryToAllQueues>(run_->planted_bug());
-  const bool is_unchecked = message.nacks > 0 && message.nacks % kNacksPerUncheckedAttempt == 0;
+  const bool is_unchecked = message.is_uncheckable ||
+                            (message.nacks > 0 && message.nacks % kNacksPerUncheckedAttempt == 0);
   // A Warren source removes these headers from the messages of publishers.
   if (is_planted || is_unchecked || (!run_->UsesPositions() && has("x-warren-"))) {
     outgoing->properties = properties_ = broker::WithoutProducer(outgoing->properties);
@@ -275,11 +278,16 @@ void Forwarder::OnReturned(const client::ReturnedView& returned) {
       amqp::Properties::DecodeValid(returned.properties).headers.value_or(amqp::Table());
   const amqp::Value* const number = report.Find(broker::kPublishNumberHeader);
   const amqp::Value* const queues = report.Find(broker::kRefusedByHeader);
-  if (number == nullptr || queues == nullptr || queues->AsArray() == nullptr) return;
+  if (number == nullptr) return;
   auto* const message = FindPublished(static_cast<uint64_t>(number->AsInteger().value_or(0)));
-  if (message != nullptr && !options_.is_move && !queues->AsArray()->empty()) {
-    (*message)->only_queues = *queues->AsArray();
+  if (message == nullptr) return;
+  (*message)->is_uncheckable = report.Find(broker::kUncheckableHeader) != nullptr;
+  if ((*message)->is_uncheckable && std::has_single_bit(++uncheckable_)) {
+    run_->log().Warning("link.position_dropped",
+                        {{"messages", uncheckable_}, {"why", why_nacked_}});
   }
+  const amqp::Array* const names = queues == nullptr ? nullptr : queues->AsArray();
+  if (names != nullptr && !names->empty() && !options_.is_move) (*message)->only_queues = *names;
 }
 
 void Forwarder::OnConfirmed(const client::ConfirmRange& range) {
@@ -292,7 +300,10 @@ void Forwarder::OnConfirmed(const client::ConfirmRange& range) {
     --unanswered_;
     accepted_bytes_max_ = std::max(accepted_bytes_max_, message.bytes);
     const bool is_returned = std::exchange(message.is_returned, false);
-    if (is_returned) message.only_queues.clear();
+    if (is_returned) {
+      message.only_queues.clear();
+      message.is_uncheckable = false;  // The other queues may be able to check it.
+    }
     if (range.acked && !is_returned) {
       if (message.nacks > 0) --nacked_unsettled_;
       events_.settled(message, Fate::kAccepted);

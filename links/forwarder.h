@@ -104,6 +104,7 @@ class Forwarder final : public MessageSink {
   std::deque<HeldMessage> nacked_;  // Until the next Tick().
   size_t nacked_unsettled_ = 0;     // Also those that were published again.
   std::string why_nacked_;
+  uint64_t uncheckable_ = 0;  // Refusals for a position. Each power of two is logged.
 
   bool is_proven_ = true;  // A message was confirmed since the latest error.
   size_t accepted_bytes_max_ = 0;

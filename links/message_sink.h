@@ -15,12 +15,13 @@ namespace warren::links {
 // A message between its delivery by the source and its acknowledgement.
 struct HeldMessage {
   KeptMessage content{};
-  size_t bytes = 0;           // What it counts for in the memory limits.
-  bool was_sent = false;      // To the destination, at least once.
-  bool is_isolated = false;   // The destination has refused it for its content.
-  bool is_returned = false;   // The next confirm does not mean that a queue has it.
-  uint32_t nacks = 0;         // How often the destination has answered with basic.nack.
-  amqp::Array only_queues{};  // If known: the queues that do not have the message yet.
+  size_t bytes = 0;             // What it counts for in the memory limits.
+  bool was_sent = false;        // To the destination, at least once.
+  bool is_isolated = false;     // The destination has refused it for its content.
+  bool is_returned = false;     // The next confirm does not mean that a queue has it.
+  bool is_uncheckable = false;  // The next attempt must be made without its position.
+  uint32_t nacks = 0;           // How often the destination has answered with basic.nack.
+  amqp::Array only_queues{};    // If known: the queues that do not have the message yet.
 };
 
 // The destination of a link. Keeps each message until it reports it as settled or refused, also

@@ -47,6 +47,9 @@ inline constexpr std::string_view kPublishNumberHeader = "x-warren-publish-numbe
 // Header of a refusal report, array of strings: the queues that have not confirmed the message.
 // Missing if the list is too long.
 inline constexpr std::string_view kRefusedByHeader = "x-warren-refused-by";
+// Header of a refusal report, true: the queues cannot check the position of the message, and have
+// no other objection. That will not change.
+inline constexpr std::string_view kUncheckableHeader = "x-warren-uncheckable";
 
 // Header of a published message, array of strings: of the queues that the message is routed to,
 // only those in this list receive it. The header is not stored. If the routing has changed, no

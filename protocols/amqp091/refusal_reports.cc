@@ -27,10 +27,17 @@ const char* Explain(queue::Refusal reason) {
   return "is unavailable";
 }
 
+bool IsAboutPosition(queue::Refusal reason) {
+  using queue::Refusal;
+  return reason == Refusal::kSequenceTooOld || reason == Refusal::kProducerFenced ||
+         reason == Refusal::kProducerExpired || reason == Refusal::kTooManyProducers;
+}
+
 }  // namespace
 
 void RefusalReports::Add(uint64_t number, const QueuePointer& queue, queue::Refusal reason) {
   Refused& refused = messages_[number];
+  if (!IsAboutPosition(reason)) refused.is_uncheckable = false;
   if (queue == nullptr) return;
   if (refused.queues.empty()) {
     refused.reason = reason;
@@ -53,6 +60,7 @@ void RefusalReports::Take(uint64_t first, uint64_t last, size_t properties_bytes
     amqp::Properties properties;
     properties.headers.emplace().Set(kPublishNumberHeader, static_cast<int64_t>(number));
     properties.headers->Set(kRefusedByHeader, std::move(names));
+    if (refused.is_uncheckable) properties.headers->Set(kUncheckableHeader, true);
     // The encoder omits values beyond kTableFieldsMax.
     const bool fits = refused.queues.size() < amqp::kTableFieldsMax / 2 &&
                       properties.Encode().size() <= properties_bytes_max;

@@ -43,6 +43,7 @@ class RefusalReports {
     std::vector<QueuePointer> queues;
     queue::Refusal reason = queue::Refusal::kNone;  // Of the first queue.
     bool is_complete = true;
+    bool is_uncheckable = true;
   };
 
   absl::btree_map<uint64_t, Refused> messages_;
