@@ -52,6 +52,7 @@ constexpr char kIsUntrusted[] =
     "a client has published the header x-death; select this source queue to trust it";
 
 struct Letter {
+  queue::Era era;
   queue::OrderKey key;
   BatchPublisher::Copy copy;
 };
@@ -194,7 +195,8 @@ class Redriver {
           broker::DescribeMessage(properties, stored.body().size(), broker::ProducerOwner()));
       selected_.push_back(
           {.source = *target_,
-           .letter = {.key = message.key,
+           .letter = {.era = message.era,
+                      .key = message.key,
                       .copy = {std::move(same), base::BytesChain(message.content)}}});
     } else if (!death || (request_.has_source_queue() && death->queue != request_.source_queue()) ||
                (request_.has_reason() &&
@@ -204,9 +206,10 @@ class Redriver {
       // Otherwise a publisher of the dead-letter queue could reach any queue through the operator.
       Obstruct(death->queue, kIsUntrusted, 1);
     } else {
-      selected_.push_back(
-          {.source = death->queue,
-           .letter = {.key = message.key, .copy = CopyForSource(stored, properties, *death)}});
+      selected_.push_back({.source = death->queue,
+                           .letter = {.era = message.era,
+                                      .key = message.key,
+                                      .copy = CopyForSource(stored, properties, *death)}});
     }
     return absl::OkStatus();
   }
@@ -307,7 +310,7 @@ class Redriver {
     std::vector<BatchPublisher::Copy> copies;
     for (const Letter& letter : letters) {
       copies.push_back(letter.copy);
-      copies.back().message.producer = StampOf(letter.key, epoch);
+      copies.back().message.producer = StampOf(letter, epoch);
     }
     const std::vector<BatchPublisher::Outcome> outcomes =
         BatchPublisher(&context_.broker).Publish(target, std::move(copies));
@@ -331,12 +334,13 @@ class Redriver {
   }
 
   // The producer belongs to no user, so any operator can continue the redrive of another one.
-  std::optional<queue::ProducerStamp> StampOf(queue::OrderKey key, uint64_t epoch) const {
+  std::optional<queue::ProducerStamp> StampOf(const Letter& letter, uint64_t epoch) const {
     if (!producer_prefix_) return std::nullopt;
-    const std::string name = absl::StrCat(*producer_prefix_, key.value() / kKeysPerProducer);
+    std::string name = absl::StrCat(*producer_prefix_, letter.key.value() / kKeysPerProducer);
+    if (!letter.era.IsNone()) absl::StrAppend(&name, "-", absl::Hex(letter.era.value()));
     return queue::ProducerStamp{.producer = broker::ProducerId(broker::ProducerOwner(), name),
                                 .epoch = epoch,
-                                .sequence = key.value() % kKeysPerProducer + 1};
+                                .sequence = letter.key.value() % kKeysPerProducer + 1};
   }
 
   static const char* ObstacleOf(queue::Refusal reason) {

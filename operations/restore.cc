@@ -368,23 +368,24 @@ class Restoring {
     return absl::OkStatus();
   }
 
-  // The first byte of a state is its version.
+  // The first byte of a state is its version. Returns 0 if every cluster that restores can read it.
+  static uint32_t ProtocolNeededBy(std::string_view state, bool is_stream) {
+    const uint32_t version = state.empty() ? 0 : static_cast<uint8_t>(state.front());
+    if (is_stream) {
+      if (version >= broker::streams::kFourthVersion) return replication::kProtocolEras;
+      return version == broker::streams::kThirdVersion ? replication::kProtocolMirroredQueues : 0;
+    }
+    if (version >= queue::kImageVersionWithEras) return replication::kProtocolEras;
+    if (version == queue::kImageVersionWithBalance) return replication::kProtocolBalances;
+    return queue::UsesLaterFormats(state) ? replication::kProtocolMirroredQueues : 0;
+  }
+
   absl::Status CheckVersion(const standby::CopyCall& call) const {
-    const auto is_later = [this](const standby::RoundPiece& each) {
-      const std::string_view state = each.piece.state;
-      if (reply_.is_stream())
-        return state.starts_with(static_cast<char>(broker::streams::kThirdVersion));
-      return queue::UsesLaterFormats(state);
-    };
-    const auto has_balance = [this](const standby::RoundPiece& each) {
-      return !reply_.is_stream() &&
-             each.piece.state.starts_with(static_cast<char>(queue::kImageVersionWithBalance));
-    };
     const uint32_t protocol = broker_.topology()->settings().protocol;
-    if ((protocol < replication::kProtocolMirroredQueues &&
-         std::ranges::any_of(call.pieces, is_later)) ||
-        (protocol < replication::kProtocolBalances &&
-         std::ranges::any_of(call.pieces, has_balance)))
+    const auto is_later = [&](const standby::RoundPiece& each) {
+      return protocol < ProtocolNeededBy(each.piece.state, reply_.is_stream());
+    };
+    if (std::ranges::any_of(call.pieces, is_later))
       return absl::FailedPreconditionError(
           "its backup is of a later version; first upgrade all nodes of the cluster");
     return absl::OkStatus();

@@ -17,6 +17,7 @@ warren_library(
     deduplication_cache.cc
     timed_work.cc
     effect.cc
+    eras.cc
     expiry_watch.cc
     inspecting.cc
     lease_table.cc
@@ -85,6 +86,7 @@ warren_test(
     machine_consumers_test.cc
     machine_dead_letter_test.cc
     machine_delay_test.cc
+    machine_eras_test.cc
     machine_exactly_once_test.cc
     machine_hostile_test.cc
     machine_inspection_test.cc

@@ -248,6 +248,7 @@ struct Tick {
 // Switches to this behaviour version. See Machine::kVersionMax.
 struct Upgrade {
   uint32_t version = 0;
+  Era era = {};  // If set, this era begins, even if the version stays. Needs Machine::kErasVersion.
   friend bool operator==(const Upgrade&, const Upgrade&) = default;
 };
 

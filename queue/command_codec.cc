@@ -85,6 +85,13 @@ void Fields(Io& io, For<Io, Remove>& command) {
 template <typename Io>
 void Fields(Io& io, For<Io, Upgrade>& command) {
   io.Number32(command.version);
+  // The era is absent unless it is set.
+  if constexpr (Io::kReads) command.era = io.remaining() > 0 ? Era(1) : Era();
+  if (command.era.IsNone()) return;
+  io.Name(command.era);
+  if constexpr (Io::kReads) {
+    if (command.era.IsNone()) io.Fail("followed by other bytes");
+  }
 }
 template <typename Io>
 void Fields(Io&, For<Io, ResendDeadLetters>&) {}

@@ -166,6 +166,7 @@ TEST(QueueCommandGoldenTest, TheQueueAsAWhole) {
   ExpectBytes(Touch(), "01 11");
   ExpectBytes(Tick(), "01 12");
   ExpectBytes(Upgrade{300}, "01 14 ac02");
+  ExpectBytes(Upgrade{4, Era(300)}, "01 14 04 ac02");
 }
 
 }  // namespace

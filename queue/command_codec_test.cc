@@ -149,11 +149,12 @@ TEST(QueueCommandCodecTest, EveryTruncationAndEveryAdditionIsRefused) {
     for (int round = 0; round < 20; ++round) {
       Command command = AnyCommand(rng, alternative);
       const std::string bytes = Encoded(command);
-      // Without all of its fates, the command has the form of earlier versions.
+      // Without all of its fates or its era, the command has the form of earlier versions.
       if (auto* const confirm = std::get_if<ConfirmDeadLetters>(&command)) confirm->fates = {};
-      const size_t size_without_fates = Encoded(command).size();
+      if (auto* const upgrade = std::get_if<Upgrade>(&command)) upgrade->era = {};
+      const size_t earlier_size = Encoded(command).size();
       for (size_t size = 0; size < bytes.size(); ++size) {
-        if (size == size_without_fates) continue;
+        if (size == earlier_size) continue;
         ASSERT_THAT(DecodeCommand(bytes.substr(0, size)),
                     StatusIs(absl::StatusCode::kInvalidArgument))
             << size << " bytes of " << bytes.size() << " of alternative " << alternative;

@@ -12,6 +12,7 @@ namespace {
 
 static_assert(kQueueImageVersion == Machine::kVersionMax);
 static_assert(kImageVersionWithBalance == Machine::kBalanceVersion);
+static_assert(kImageVersionWithEras == Machine::kErasVersion);
 
 // A 64-bit hash that processes eight bytes at a time.
 uint64_t Hash(std::string_view bytes) {
@@ -115,6 +116,7 @@ EntryIndex Machine::applied() const { return state_->applied(); }
 Time Machine::now() const { return state_->now(); }
 const QueueConfig& Machine::config() const { return state_->config(); }
 uint32_t Machine::version() const { return state_->version(); }
+const Eras& Machine::eras() const { return state_->eras(); }
 
 Counts Machine::GetCounts() const { return state_->GetCounts(); }
 const Balance* Machine::GetBalance() const {

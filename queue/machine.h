@@ -15,6 +15,7 @@
 #include "queue/command.h"
 #include "queue/config.h"
 #include "queue/effect.h"
+#include "queue/eras.h"
 #include "queue/inspection.h"
 #include "queue/planted_bug.h"
 #include "queue/types.h"
@@ -48,9 +49,10 @@ class Machine {
  public:
   // The newest behaviour version that this program supports. A machine starts with version 1 and
   // changes with Upgrade commands, up to this version. Version 2 differs in the expiry of the queue
-  // and in low priorities. Version 3 has a balance.
-  static constexpr uint32_t kVersionMax = 3;
+  // and in low priorities. Version 3 has a balance, and version 4 has eras.
+  static constexpr uint32_t kVersionMax = 4;
   static constexpr uint32_t kBalanceVersion = 3;
+  static constexpr uint32_t kErasVersion = 4;
 
   // Requires: config.Validate().ok().
   explicit Machine(const QueueConfig& config, PlantedBug planted_bug = PlantedBug::kNone);
@@ -108,6 +110,7 @@ class Machine {
   Time now() const;
   const QueueConfig& config() const;
   uint32_t version() const;
+  const Eras& eras() const;
 
   // Read-only queries; see queue/inspection.h.
   Counts GetCounts() const;

@@ -121,13 +121,15 @@ void QueueState::On(const Touch&) { last_used_ = now_; }
 void QueueState::On(const Tick&) {}
 
 void QueueState::On(const Upgrade& command) {
-  if (command.version <= version_ || command.version > Machine::kVersionMax) return;
-  if (version_ < Machine::kBalanceVersion) {
+  if (command.version < version_ || command.version > Machine::kVersionMax) return;
+  if (version_ < Machine::kBalanceVersion && command.version >= Machine::kBalanceVersion) {
     balance_ = {};
     balance_.since = now_;
     balance_.in[Arrival::kInitial] = CountPresent();
   }
   version_ = command.version;
+  if (version_ >= Machine::kErasVersion && !command.era.IsNone() && command.era != eras_.current())
+    eras_.Begin(command.era, messages_.next(), KeysIn(std::nullopt));
 }
 
 }  // namespace warren::queue

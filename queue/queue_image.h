@@ -17,6 +17,7 @@
 #include "queue/dead_letter_queue.h"
 #include "queue/deduplication_cache.h"
 #include "queue/delivery_counts.h"
+#include "queue/eras.h"
 #include "queue/lazy_value.h"
 #include "queue/message_table.h"
 #include "queue/planted_bug.h"
@@ -52,12 +53,14 @@ struct QueueImage {
   ProducerTable producers;
   DeduplicationCache deduplication;
   Balance balance;  // Only encoded from kImageVersionWithBalance on.
+  Eras eras;        // Only encoded from kImageVersionWithEras on.
 };
 
 // An image begins with the version of its machine, so that a program without those rules refuses
 // it.
-inline constexpr uint8_t kQueueImageVersion = 3;
+inline constexpr uint8_t kQueueImageVersion = 4;
 inline constexpr uint8_t kImageVersionWithBalance = 3;
+inline constexpr uint8_t kImageVersionWithEras = 4;
 
 // Flags of a consumer in the encoded form.
 namespace image_flags {

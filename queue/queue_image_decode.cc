@@ -341,6 +341,9 @@ absl::StatusOr<QueueImage> ReadImage(base::Reader& reader, PlantedBug planted_bu
   WARREN_ASSIGN_OR_RETURN(image.producers, ProducerTable::Read(reader, image.now, planted_bug));
   WARREN_ASSIGN_OR_RETURN(image.deduplication, DeduplicationCache::Read(reader, image.now));
   if (image.version >= kImageVersionWithBalance) WARREN_RETURN_IF_ERROR(ReadBalance(reader, image));
+  if (image.version >= kImageVersionWithEras) {
+    WARREN_ASSIGN_OR_RETURN(image.eras, Eras::Read(reader, image.messages.next()));
+  }
   if (!reader.AtEnd()) return DamagedImage("truncated, or followed by other bytes");
   WARREN_RETURN_IF_ERROR(CheckStates(image));
   return image;

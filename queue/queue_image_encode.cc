@@ -159,6 +159,7 @@ std::string EncodeQueueImage(const QueueImage& image) {
     base::PutVarint64(&out, image.balance.since.value());
     Balance::ForEachNumber(image.balance, [&](uint64_t each) { base::PutVarint64(&out, each); });
   }
+  if (image.version >= kImageVersionWithEras) image.eras.AppendTo(&out);
   base::PutFixed32(&out, base::Crc32c(out));
   return out;
 }

@@ -14,6 +14,7 @@
 #include "queue/deduplication_cache.h"
 #include "queue/delivery_counts.h"
 #include "queue/effect.h"
+#include "queue/eras.h"
 #include "queue/inspection.h"
 #include "queue/lazy_value.h"
 #include "queue/message_table.h"
@@ -63,6 +64,7 @@ class QueueState {
   const QueueConfig& config() const { return config_; }
   uint32_t version() const { return version_; }
   const Balance& balance() const { return balance_; }
+  const Eras& eras() const { return eras_; }
 
   // inspecting.cc
   Counts GetCounts() const;
@@ -200,6 +202,7 @@ class QueueState {
   Time expiry_reported_;  // When Effects::queue_expired was last set; 0 if never.
 
   MessageTable messages_;
+  Eras eras_;
   ReadySet ready_;
   DeliveryCountMap tries_;
   Consumers consumers_;

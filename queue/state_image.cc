@@ -35,6 +35,7 @@ QueueImage QueueState::TakeImage() const {
   image.producers = producers_;
   image.deduplication = deduplication_;
   image.balance = balance_;
+  image.eras = eras_;
   if (Planted<PlantedBug::kSnapshotForgetsAcks>()) {
     const uint64_t forgotten =
         std::min(balance_.in[Arrival::kPublished], balance_.out[Departure::kAcknowledged]);
@@ -62,6 +63,7 @@ void QueueState::SetState(QueueImage image) {
   producers_ = std::move(image.producers);
   deduplication_ = std::move(image.deduplication);
   balance_ = image.balance;
+  eras_ = std::move(image.eras);
   outbox_ = Outbox();
   drained_.clear();
 

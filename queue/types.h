@@ -14,6 +14,9 @@ namespace warren::queue {
 // if it is redelivered.
 using OrderKey = base::Ordinal<struct OrderKeyTag>;
 
+// The random id of the leader under which a message got its key. See queue/eras.h.
+using Era = base::Identity<struct EraTag>;
+
 // Identifies a message that was published with a delay until it becomes available and gets an
 // OrderKey. Starts at 1 without gaps, in the order of publishing.
 using DelayKey = base::Ordinal<struct DelayKeyTag>;

@@ -16,12 +16,14 @@ constexpr size_t kQueueBytesMax = kProducerNameBytesMax - 3;
 
 }  // namespace
 
-std::string PositionWriter::AddTo(std::string_view properties, queue::OrderKey position) const {
+std::string PositionWriter::AddTo(std::string_view properties, queue::Era era,
+                                  queue::OrderKey position) const {
   const amqp::PropertiesView view =
       amqp::PropertiesView::Parse(properties).value_or(amqp::PropertiesView());
   std::string fields;
   // Messages of equal priority are delivered in the order of their positions.
-  const std::string queue = absl::StrCat(queue_, "/", unsigned{config_.LevelOf(view.priority())});
+  std::string queue = absl::StrCat(queue_, "/", unsigned{config_.LevelOf(view.priority())});
+  if (!era.IsNone()) absl::StrAppend(&queue, "-", absl::Hex(era.value()));
   amqp::PutShortString(amqp::ExtendBy(&fields, amqp::ShortStringSize(kPositionQueueHeader)),
                        kPositionQueueHeader);
   fields.push_back('S');

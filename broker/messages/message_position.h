@@ -23,8 +23,8 @@ namespace warren::broker {
 // argument kPositionHeader to true.
 inline constexpr std::string_view kPositionsCapability = "warren_positions";
 inline constexpr std::string_view kPositionHeader = "x-warren-position";
-// Identifies the queue, and the priority of the message. No other queue has the same value, even in
-// another cluster.
+// Identifies the queue, and the era and priority of the message. No other queue has the same value,
+// even in another cluster.
 inline constexpr std::string_view kPositionQueueHeader = "x-warren-position-queue";
 
 // A global parameter that is part of the identity of all queues. It changes when queues may have
@@ -39,7 +39,7 @@ class PositionWriter {
       : queue_(std::move(queue)), config_(*config) {}
 
   // Returns the encoded properties with the two headers.
-  std::string AddTo(std::string_view properties, queue::OrderKey position) const;
+  std::string AddTo(std::string_view properties, queue::Era era, queue::OrderKey position) const;
 
  private:
   const std::string queue_;

@@ -53,6 +53,7 @@ struct StreamSelection {
 struct StreamChunk {
   stream::ChunkHeader header;
   base::Bytes data;
+  queue::Era era = {};
 };
 
 // A consumer of whole chunks. It reads only a little ahead of Next(), so a consumer that does not

@@ -1,5 +1,6 @@
 #include "broker/streams/formats.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -14,6 +15,10 @@ using replication::codec_internal::For;
 using replication::codec_internal::MessageParser;
 using replication::codec_internal::MessageWriter;
 
+// An era does not raise the version of its entry, because the `warrenctl backup` of an older
+// version must still recognise the entry as a chunk.
+constexpr uint8_t kEraMark = 0xFF;
+
 // Returns the earliest version that can express the value.
 template <typename T>
 uint32_t VersionOf(const T&) {
@@ -24,6 +29,10 @@ uint32_t VersionOf(const Call& call) {
   const auto* const batch = std::get_if<AppendCall>(&call);
   if (batch != nullptr && batch->time) return kThirdVersion;
   return batch == nullptr || batch->positions.empty() ? kFirstVersion : kSecondVersion;
+}
+uint32_t VersionOf(const ReadResult& result) {
+  const auto has_era = [](const StreamChunk& chunk) { return !chunk.era.IsNone(); };
+  return std::ranges::any_of(result.chunks, has_era) ? kFourthVersion : kFirstVersion;
 }
 uint32_t VersionOf(const Record& record) {
   const auto* const batch = std::get_if<Appended>(&record.change);
@@ -113,6 +122,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     auto& header = v.header;
     All(header.entries, header.records, header.timestamp, header.epoch, header.first_offset);
     io().Fixed32(header.crc);
+    if (version_ >= kFourthVersion) Of(v.era);
   }
   void Of(Ref<ReadResult> v) { All(v.next, v.last_chunk, v.chunks); }
 
@@ -123,7 +133,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<queue::Upgrade> v) {
     Of(v.version);
     if constexpr (Io::kReads) {
-      if (v.version < kSecondVersion || v.version > kThirdVersion) io().Fail("unknown version");
+      if (v.version < kSecondVersion || v.version > kFourthVersion) io().Fail("unknown version");
     }
   }
   void Of(Ref<queue::Configure> v) {
@@ -146,7 +156,14 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<ClockPeriod> v) { All(v.after, v.floor, v.setting); }
   void Of(Ref<Lost> v) { All(v.first, v.end); }
   void Of(Ref<Found> v) { All(v.first, v.end); }
-  void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
+  void Of(Ref<RecordHead> v) {
+    All(v.offset, v.content);
+    if (!io().HasMark(kEraMark, !v.era.IsNone())) return;
+    Of(v.era);
+    if constexpr (Io::kReads) {
+      if (v.era.IsNone()) io().Fail("the era is 0");
+    }
+  }
   void Of(Ref<Record> v) { All(v.head, v.change); }
   void Of(Ref<Segment> v) {
     All(v.first, v.first_time, v.last_time, v.bytes, v.gap);
@@ -187,7 +204,7 @@ template <typename T>
 std::optional<T> Decode(const base::Bytes& bytes) {
   MessageParser in(bytes);
   const uint32_t version = in.Byte();
-  if (version < kFirstVersion || version > kThirdVersion) return std::nullopt;
+  if (version < kFirstVersion || version > kFourthVersion) return std::nullopt;
   T value{};
   Fields(&in, version).Of(value);
   if (!std::is_same_v<T, RecordHead>) in.ExpectEnd();

@@ -37,6 +37,8 @@ inline constexpr uint32_t kFirstVersion = 1;
 inline constexpr uint32_t kSecondVersion = 2;
 // Remembers more writers. From replication::kProtocolMirroredQueues on.
 inline constexpr uint32_t kThirdVersion = 3;
+// Its chunks have eras. From replication::kProtocolEras on.
+inline constexpr uint32_t kFourthVersion = 4;
 
 // The parts of a chunk that do not depend on its place in the stream. May have no entries.
 struct Content {
@@ -184,6 +186,7 @@ using Change = std::variant<queue::Tick, Appended, Expelled, queue::Configure, q
 struct RecordHead {
   stream::Offset offset;  // Of its first message; if it has none, of the next one.
   Content content = {};
+  queue::Era era = {};  // Of its messages. Only in the fourth version.
 };
 struct Record {
   RecordHead head;

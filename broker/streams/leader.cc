@@ -52,6 +52,11 @@ Content Without(const std::vector<bool>& is_dropped, const Content& content) {
           std::move(built.data)};
 }
 
+uint32_t VersionFor(uint32_t protocol) {
+  if (protocol >= replication::kProtocolEras) return kFourthVersion;
+  return protocol >= replication::kProtocolMirroredQueues ? kThirdVersion : kSecondVersion;
+}
+
 }  // namespace
 
 Leader::Leader(replication::GroupHandle* group, const Machine* machine, const DroppedFn* on_dropped,
@@ -172,14 +177,16 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result, uint64_t*
   }
   batch.has_refusals = !result->refused.empty();
   if (!is_dropped.empty()) call.content = Without(is_dropped, call.content);
-  return {.head = {.offset = next_, .content = std::move(call.content)},
+  const bool has_era = version_ >= kFourthVersion && call.content.entries > 0;
+  return {.head = {.offset = next_,
+                   .content = std::move(call.content),
+                   .era = queue::Era(has_era ? group_->nonce() : 0)},
           .change = std::move(batch)};
 }
 
 // Waits for the first batch, so that an idle stream writes nothing.
 bool Leader::Upgrade() {
-  const uint32_t wanted =
-      group_->protocol() >= replication::kProtocolMirroredQueues ? kThirdVersion : kSecondVersion;
+  const uint32_t wanted = VersionFor(group_->protocol());
   if (version_ >= wanted) return true;
   const Record record = {.head = {.offset = next_}, .change = queue::Upgrade{wanted}};
   if (!Propose(record, nullptr)) return false;

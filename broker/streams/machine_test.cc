@@ -128,7 +128,18 @@ TEST_F(StreamMachineTest, OnlyAnUpgradeChangesTheVersionOfSnapshots) {
   EXPECT_EQ(machine_.TakeSnapshot().view().front(), 1);
   Apply(queue::Upgrade{kSecondVersion});
   EXPECT_EQ(machine_.TakeSnapshot().view().front(), 2);
-  EXPECT_FALSE(Decode<Record>(Encode(Record{.head = {}, .change = queue::Upgrade{4}})));
+  EXPECT_FALSE(Decode<Record>(Encode(Record{.head = {}, .change = queue::Upgrade{5}})));
+}
+
+// The `warrenctl backup` of an older version would otherwise leave the chunk out.
+TEST(StreamFormatsTest, AnEraLeavesTheStartOfAnEntryAsItWas) {
+  Record record = {.head = {.offset = stream::Offset(5), .content = {.entries = 1, .records = 1}}};
+  const base::Bytes old_head = Encode(record.head);
+  record.head.era = queue::Era(300);
+  const base::Bytes entry = Encode(record);
+  EXPECT_TRUE(entry.view().starts_with(old_head.view()));
+  EXPECT_EQ(Decode<RecordHead>(entry)->era, queue::Era(300));
+  EXPECT_EQ(Decode<Record>(entry)->head.era, queue::Era(300));
 }
 
 TEST_F(StreamMachineTest, TheThirdVersionRemembersTheShardsOfALargeCluster) {

@@ -90,7 +90,8 @@ void MessageConsumer::StorePosition() {
       {selection_.resume_as, unacknowledged_.First().value_or(next_.value()), selection_.owner});
 }
 
-std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, uint64_t* steps) {
+std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, queue::Era* era,
+                                                          uint64_t* steps) {
   while (const StreamChunk* const chunk = subscription_->Peek(next_)) {
     const std::string_view data = chunk->data.view();
     const std::tuple place(chunk->header.first_offset, data.data(), data.size());
@@ -105,6 +106,7 @@ std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, 
     } else if (record->offset >= next_) {
       *message = chunk->data.Slice(static_cast<size_t>(record->message.data() - data.data()),
                                    record->message.size());
+      *era = chunk->era;
       return record;
     }
   }
@@ -135,7 +137,8 @@ void MessageConsumer::Deliver() {
   const auto has_time = [&] { return bytes < kBytesPerTurn && steps < kStepsPerTurn; };
   while (credit_ > 0 && has_time() && bytes_since_grant_ < queue::kBytesPerGrantMax) {
     base::Bytes stored;
-    const std::optional<stream::Record> record = NextRecord(&stored, &steps);
+    queue::Era era;
+    const std::optional<stream::Record> record = NextRecord(&stored, &era, &steps);
     if (!record) break;
     if (record->offset > next_ && !selection_.resume_as.empty() &&
         selection_.filter_values.empty()) {
@@ -149,7 +152,8 @@ void MessageConsumer::Deliver() {
     messages.push_back(
         {.key = queue::OrderKey(next_.value()),
          .content = EncodeMessage({message.exchange, message.routing_key, message.properties},
-                                  base::BytesChain(message.body))});
+                                  base::BytesChain(message.body)),
+         .era = era});
     if (!selection_.resume_as.empty()) unacknowledged_.Insert(record->offset.value());
     --credit_;
     steps += kStepsPerMessage + kStepsPerParsedByte * message.parsed_bytes;

@@ -44,8 +44,8 @@ class MessageConsumer final : private StreamSubscription::Listener {
   void OnEnd(StreamSubscription::End why) override;
 
   void StartAt(const stream::OffsetSpec& start);
-  // Returns the next message, and sets `message` to its bytes. Adds its work to `steps`.
-  std::optional<stream::Record> NextRecord(base::Bytes* message, uint64_t* steps);
+  // Returns the next message, and sets its bytes and its era. Adds its work to `steps`.
+  std::optional<stream::Record> NextRecord(base::Bytes* message, queue::Era* era, uint64_t* steps);
   void DeliverLater();
   void Deliver();
   void StorePosition();

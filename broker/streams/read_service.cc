@@ -39,7 +39,8 @@ StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTime
                      .epoch = entry.id.term.value(),
                      .first_offset = record.offset,
                      .crc = record.content.crc},
-          .data = std::move(record.content.data)};
+          .data = std::move(record.content.data),
+          .era = record.era};
 }
 
 }  // namespace

@@ -46,7 +46,8 @@ std::optional<StreamChunk> PartOf(const StreamChunk& chunk, stream::Offset from,
     bytes += entry->EncodedSize();
   }
   if (bytes == 0) return std::nullopt;
-  return StreamChunk{header, base::Bytes::Copy(chunk.data.view().substr(skipped, bytes))};
+  return StreamChunk{header, base::Bytes::Copy(chunk.data.view().substr(skipped, bytes)),
+                     chunk.era};
 }
 
 }  // namespace

@@ -59,6 +59,7 @@ class WatchedMachine final : public replication::StateMachine {
     raft::LogTime Clock() const override { return group_->Clock(); }
     bool TakesMessages() const override { return group_->TakesMessages(); }
     uint32_t protocol() const override { return group_->protocol(); }
+    uint64_t nonce() const override { return group_->nonce(); }
     raft::StepResult Propose(std::span<const replication::SealedPayload> payloads) override;
     void Read(uint64_t tag, std::vector<raft::Index> indexes) override {
       group_->Read(tag, std::move(indexes));

@@ -122,7 +122,7 @@ std::string Say(const queue::Remove& command) {
 std::string Say(const queue::Touch&) { return "Touch"; }
 std::string Say(const queue::Tick&) { return "Tick"; }
 std::string Say(const queue::Upgrade& command) {
-  return fmt::format("Upgrade to {}", command.version);
+  return fmt::format("Upgrade to {}, era {}", command.version, command.era.value());
 }
 
 // Collects the fields of a configuration that differ from the default.

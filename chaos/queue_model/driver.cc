@@ -154,7 +154,8 @@ queue::Command Driver::Draw(Act act) {
     case Act::kTick:
       return queue::Tick{};
     case Act::kUpgrade:
-      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(5))};
+      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(6)),
+                            .era = queue::Era(index_.value() % 4)};
   }
   return queue::Tick{};
 }

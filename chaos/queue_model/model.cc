@@ -35,9 +35,8 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
 }
 
 void Model::Upgrade(uint32_t version) {
-  if (version <= version_ || version > 3) return;
-  version_ = version;
-  if (version < 3) return;
+  if (version <= version_ || version > 4) return;
+  if (std::exchange(version_, version) >= 3 || version < 3) return;
   balance_ = {};
   balance_.since = now_;
   balance_.in[Arrival::kInitial] = CountPresent();

@@ -70,7 +70,8 @@ void Channel::WriteMessage(const Message& message, const replication::DeliveredM
     AddDeliveryCounts(delivered, &decoded);
     properties = changed = decoded.Encode();
   }
-  if (positions != nullptr) properties = changed = positions->AddTo(properties, delivered.key);
+  if (positions != nullptr)
+    properties = changed = positions->AddTo(properties, delivered.era, delivered.key);
   WriteContent(properties, message.body());
 }
 

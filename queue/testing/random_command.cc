@@ -202,7 +202,9 @@ constexpr std::array<Maker, kCommandAlternatives> kMakers = {
     },
     [](base::Rng&) -> Command { return Touch(); },
     [](base::Rng&) -> Command { return Tick(); },
-    [](base::Rng& rng) -> Command { return Upgrade{Any32(rng)}; },
+    [](base::Rng& rng) -> Command {
+      return Upgrade{Any32(rng), Era(AnyNumber(rng, UINT64_MAX))};
+    },
 };
 
 }  // namespace

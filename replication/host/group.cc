@@ -22,6 +22,13 @@ uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
   return base::Rng(group.value(), node.value()).Fork(incarnation.value()).Next();
 }
 
+// The nanoseconds of the clock are random enough, and a simulation can repeat them. The result has
+// 42 bits, because each chunk of a stream stores it.
+uint64_t NonceOf(GroupId group, const GroupPorts& ports) {
+  const auto now = static_cast<uint64_t>(absl::ToUnixNanos(ports.clock().WallNow()));
+  return base::Rng(now, SeedOf(group, ports.self(), ports.incarnation())).Next() >> 22 | 1;
+}
+
 // A snapshot is sent again after this multiple of fetch_timeout, which doubles each time.
 constexpr int kSnapshotTimeout = 5;
 constexpr uint32_t kSnapshotDoublingsMax = 8;
@@ -42,6 +49,7 @@ Group::Group(GroupId id, const GroupConfig& config, GroupPorts* ports,
     : id_(id),
       config_(config),
       ports_(ports),
+      nonce_(NonceOf(id, *ports)),
       machines_(machines),
       bug_(bug),
       output_(ports->output()) {}

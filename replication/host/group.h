@@ -219,6 +219,7 @@ class Group final : public GroupHandle {
   bool TakesMessages() const override { return ports_->TakesMessages(); }
   std::optional<Times> ReadTimes() const override;
   uint32_t protocol() const override { return ports_->protocol(); }
+  uint64_t nonce() const override { return nonce_; }
   raft::StepResult Propose(std::span<const SealedPayload> payloads) override;
   // Proposes an entry with this time instead of the current one, or with the time of the previous
   // entry if that is later.
@@ -357,6 +358,7 @@ class Group final : public GroupHandle {
   const GroupId id_;
   const GroupConfig& config_;
   GroupPorts* const ports_;
+  const uint64_t nonce_;
   const MachineFactory& machines_;
   const HostBug bug_;
 

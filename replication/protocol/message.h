@@ -155,6 +155,7 @@ struct DeliveredMessage {
   uint32_t acquired = 0;  // See queue::DeliveredRange.
   uint32_t failed = 0;
   base::Bytes content = {};  // As published: a slice of its log entry.
+  queue::Era era = {};       // None before kProtocolEras.
   friend bool operator==(const DeliveredMessage&, const DeliveredMessage&) = default;
 };
 struct DeliveredMessages {

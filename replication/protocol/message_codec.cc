@@ -62,15 +62,29 @@ void Fields(Io& io, For<Io, AttachedSession>& attached) {
 template <typename Io>
 void Fields(Io& io, For<Io, DeliveredMessages>& delivered) {
   io.Name(delivered.consumer);
-  io.Flags(delivered.again);
+  const auto any_has_era = [&delivered] {
+    return std::ranges::any_of(delivered.messages, [](auto& each) { return !each.era.IsNone(); });
+  };
+  bool has_eras = any_has_era();
+  io.Flags(delivered.again, has_eras);
   OrderKey before;
-  io.List(delivered.messages, 4, [&before](Io& in, auto& message) {
+  queue::Era era_before;
+  io.List(delivered.messages, 4, [&](Io& in, auto& message) {
     in.PlaceAfter(before, message.key);
     in.Small(message.acquired);
     in.Small(message.failed);
     in.Content(message.content);
+    if (has_eras) {
+      uint64_t change = message.era.value() ^ era_before.value();
+      in.Number(change);
+      era_before = queue::Era(era_before.value() ^ change);
+      if constexpr (Io::kReads) message.era = era_before;
+    }
     before = message.key;
   });
+  if constexpr (Io::kReads) {
+    if (has_eras != any_has_era()) io.Fail("unknown flag");
+  }
 }
 
 template <typename Io>

@@ -37,6 +37,11 @@ class MessageWriter {
 
   // For fields at the end that earlier versions lack. Returns whether they follow.
   static bool HasTail(bool is_needed) { return is_needed; }
+  // For an optional field that begins with `mark`, which cannot begin the next field.
+  bool HasMark(uint8_t mark, bool is_needed) {
+    if (is_needed) Byte(mark);
+    return is_needed;
+  }
   void Byte(uint8_t value) { base::PutFixed8(&head_, value); }
   void Number(uint64_t value) { base::PutVarint64(&head_, value); }
   template <typename Integer>
@@ -131,6 +136,9 @@ class MessageParser {
     reader_ = base::Reader("");
   }
   bool HasTail(bool /*is_needed*/) const { return ok() && !reader_.AtEnd(); }
+  bool HasMark(uint8_t mark, bool /*is_needed*/) {
+    return base::Reader(reader_).Fixed8() == mark && reader_.Fixed8().has_value();
+  }
   void ExpectEnd() {
     if (ok() && !reader_.AtEnd()) Fail("followed by other bytes");
   }

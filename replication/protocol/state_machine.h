@@ -54,6 +54,9 @@ class GroupHandle {
   // Returns the latest protocol version that all readers of the log support. A leader uses it to
   // choose what it proposes. Apply() must not use it, since members learn it at different times.
   virtual uint32_t protocol() const { return kProtocolMax; }
+  // Returns a random number above 0 that this replica has drawn at its start. Unlike a term, it
+  // does not repeat after the disks were restored.
+  virtual uint64_t nonce() const { return 1; }
 
   // Reads single entries from memory or disk. The result arrives in StateMachine::OnRead() with the
   // same `tag`. Results of several calls may arrive in any order.

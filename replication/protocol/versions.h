@@ -9,7 +9,7 @@ namespace warren::replication {
 // nodes and everything within them, such as log entries and snapshots. The nodes of a cluster write
 // the latest version that all of them support. See docs/formats/peer_frames.md.
 inline constexpr uint32_t kProtocolMin = 1;
-inline constexpr uint32_t kProtocolMax = 11;
+inline constexpr uint32_t kProtocolMax = 12;
 inline constexpr uint32_t kProtocolCompressingStates = 2;
 inline constexpr uint32_t kProtocolLinkConsumers = 3;
 inline constexpr uint32_t kProtocolListingLostQueues = 4;
@@ -24,5 +24,7 @@ inline constexpr uint32_t kProtocolMirroredQueues = 9;
 inline constexpr uint32_t kProtocolTenants = 10;
 // Queues count how their messages arrive and leave.
 inline constexpr uint32_t kProtocolBalances = 11;
+// The messages of queues and streams have eras: queue/eras.h.
+inline constexpr uint32_t kProtocolEras = 12;
 
 }  // namespace warren::replication

@@ -29,6 +29,12 @@ bool HasLowPriority(const queue::Publish& publish) {
   });
 }
 
+uint32_t MachineVersionFor(uint32_t protocol) {
+  if (protocol >= kProtocolEras) return queue::Machine::kErasVersion;
+  if (protocol >= kProtocolBalances) return queue::Machine::kBalanceVersion;
+  return protocol >= kProtocolMirroredQueues ? 2 : 1;
+}
+
 }  // namespace
 
 QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
@@ -185,19 +191,22 @@ void QueueLeader::Housekeep(const queue::Command& command, Origin origin) {
 }
 
 // A queue is upgraded only when it writes an entry anyway; to version 2 only if those rules make a
-// difference for it.
+// difference for it. A queue with eras needs this leader's era even while the node does not know
+// the protocol version yet.
 void QueueLeader::UpgradeFirst() {
-  const uint32_t protocol = group_->protocol();
-  if (protocol < kProtocolMirroredQueues) return;
-  const uint32_t version = protocol >= kProtocolBalances ? queue::Machine::kBalanceVersion : 2;
-  if (std::max(upgraded_to_, machine_->version()) >= version) return;
+  const uint32_t version = std::max(MachineVersionFor(group_->protocol()), machine_->version());
+  const queue::Era era(version >= queue::Machine::kErasVersion ? group_->nonce() : 0);
+  const bool is_current = machine_->version() == version && machine_->eras().current() == era;
+  if (is_current || upgraded_to_ >= version) return;
   upgraded_to_ = version;
   batch_.insert(batch_.begin(),
-                Proposal{.payload = PackCommand(queue::Upgrade{version}), .origin = {}});
+                Proposal{.payload = PackCommand(queue::Upgrade{version, era}), .origin = {}});
 }
 
 void QueueLeader::ProposeBatch() {
-  if (machine_->config().expires || group_->protocol() >= kProtocolBalances) UpgradeFirst();
+  if (machine_->config().expires || group_->protocol() >= kProtocolBalances ||
+      machine_->version() >= queue::Machine::kErasVersion)
+    UpgradeFirst();
   size_t from = 0;
   size_t count = batch_.size();
   while (from < batch_.size()) {

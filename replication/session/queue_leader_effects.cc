@@ -198,7 +198,7 @@ void QueueLeader::SendDeliveries(const queue::Effects& effects) {
     if (session == nullptr) continue;
     for (uint32_t i = 0; i < delivery.ranges; ++i) {
       session->line.Deliver(delivery.consumer.number, delivery.again,
-                            effects.delivered[delivery.first_range + i]);
+                            effects.delivered[delivery.first_range + i], machine_->eras());
     }
   }
 }

@@ -160,6 +160,22 @@ TEST_F(QueueLeaderTest, AQueueIsUpgradedWhenItNeedsTheNewRulesAndAllNodesHaveThe
   EXPECT_EQ(replica_.machine().GetBalance()->in[queue::Arrival::kPublished], 1u);
 }
 
+TEST_F(QueueLeaderTest, ARestartedLeaderBeginsAnEraBeforeItKnowsTheProtocol) {
+  Attach(1);
+  Say(PublishOf(Stamp(1, 1), {"a"}));
+  group_.Commit(replica_);
+  group_.Take<Outcome>();
+  replica_.StopLeading(NodeId());
+  group_.drawn_nonce = 2;
+  group_.cluster_protocol = kProtocolMin;
+  replica_.StartLeading(raft::Term(2));
+  Attach(2);
+  Say(PublishOf(Stamp(2, 2), {"b"}));
+  group_.Commit(replica_);
+  EXPECT_EQ(replica_.machine().eras().RunAt(OrderKey(1)).era, queue::Era(1));
+  EXPECT_EQ(replica_.machine().eras().RunAt(OrderKey(2)).era, queue::Era(2));
+}
+
 TEST_F(QueueLeaderTest, TicksAreProposedOneAtATimeWhenDue) {
   Attach(1);
   queue::QueueConfig config;

@@ -26,6 +26,17 @@ void DropPiece(queue::DeliveredRange& range, uint64_t messages) {
 
 }  // namespace
 
+void SessionSendQueue::Deliver(ConsumerNumber consumer, bool again, queue::DeliveredRange range,
+                               const queue::Eras& eras) {
+  while (range.keys.first <= range.keys.last) {
+    const queue::Eras::Run run = eras.RunAt(range.keys.first);
+    Range part{.consumer = consumer, .again = again, .range = range, .era = run.era};
+    part.range.keys.last = std::min(range.keys.last, run.last);
+    DropPiece(range, part.range.keys.size());
+    steps_.emplace_back(part);
+  }
+}
+
 Outcome SessionSendQueue::Fresh() const {
   Outcome outcome;
   outcome.session = session_;
@@ -68,7 +79,8 @@ void SessionSendQueue::Put(const Range& range, const QueueEntry& entry, uint64_t
     outcome.deliveries.back().messages.push_back({.key = range.range.keys.first + i,
                                                   .acquired = range.range.acquired,
                                                   .failed = range.range.failed,
-                                                  .content = std::move(content)});
+                                                  .content = std::move(content),
+                                                  .era = range.era});
   }
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/interval_set.h"
 #include "queue/effect.h"
+#include "queue/eras.h"
 #include "replication/protocol/message.h"
 #include "replication/session/content_reader.h"
 
@@ -47,9 +48,8 @@ class SessionSendQueue {
   void Consumer(const ConsumerNews& news) { steps_.emplace_back(news); }
   void Lost(const LostKeys& lost) { steps_.emplace_back(lost); }
   void Got(const GotResult& got) { steps_.emplace_back(got); }
-  void Deliver(ConsumerNumber consumer, bool again, const queue::DeliveredRange& range) {
-    steps_.emplace_back(Range{.consumer = consumer, .again = again, .range = range});
-  }
+  void Deliver(ConsumerNumber consumer, bool again, queue::DeliveredRange range,
+               const queue::Eras& eras = {});
   void End(SessionEnd fate) { steps_.emplace_back(fate); }
 
   // ---- Outcomes
@@ -71,6 +71,7 @@ class SessionSendQueue {
     ConsumerNumber consumer;
     bool again = false;
     queue::DeliveredRange range;
+    queue::Era era;
   };
   using Step = std::variant<AttachedSession, ConsumerNews, LostKeys, GotResult, Range, SessionEnd>;
 

@@ -1,5 +1,5 @@
 // Detects that the data directory may have been restored from a copy or a snapshot.
-// Format: docs/formats/origin.md.
+// Only needed before replication::kProtocolEras. Format: docs/formats/origin.md.
 #pragma once
 
 #include <optional>

@@ -172,13 +172,14 @@ absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));
   if (joining_ != nullptr) joining_->SetBroker(broker_.get());
   if (seed_watch_ != nullptr) seed_watch_->SetBroker(broker_.get());
-  if (why_restored) WARREN_RETURN_IF_ERROR(RenewPositions(*why_restored));
+  const bool has_eras = broker_->topology()->settings().protocol >= replication::kProtocolEras;
+  if (why_restored && !has_eras) WARREN_RETURN_IF_ERROR(RenewPositions(*why_restored));
   if (const absl::Status accepted = AcceptDirectory(config_.node.data_dir); !accepted.ok())
     platform_.log.Warning("node.origin_not_saved", {{"why", accepted.ToString()}});
   return absl::OkStatus();
 }
 
-// Restored queues give new messages the positions of messages that links have moved already.
+// Without eras, restored queues give new messages the positions of messages that links have moved.
 absl::Status RunningServer::RenewPositions(const std::string& why) {
   platform_.log.Info("node.may_be_restored", {{"why", why}});
   const cluster::PutGlobalParameter put{

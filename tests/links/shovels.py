@@ -3,6 +3,8 @@
 import base64
 import collections
 import json
+import os
+import pathlib
 import shutil
 import tempfile
 
@@ -105,11 +107,47 @@ class PairTest(ShovelTest):
         for killed, moved in ((self.far, 500), (self.near, 1000), (self.far, 1500)):
             client = self.far.client()
             await_that(lambda: self.length(client, "out") >= moved, f"{moved} messages have moved")
-            killed.restart()
+            killed.kill()
+            for path in pathlib.Path(killed.data).rglob("*"):  # As after a long outage.
+                os.utime(path, (0, 0))
+            killed.start()
         self.publish(self.near, "in", [LAST])
         self.assertEqual(sorted(self.bodies(self.far, "out"), key=int), numbers(3000))
 
+    def take_snapshot(self):
+        """Kills the source. Returns a function that restores it as a volume's snapshot would, with the same folders."""
+        saved = f"{self.enterContext(tempfile.TemporaryDirectory())}/data"
+        self.near.kill()
+        shutil.copytree(self.near.data, saved, ignore=shutil.ignore_patterns("*.sock"))
+        self.near.start()
+
+        def restore():
+            self.near.kill()
+            for path in pathlib.Path(self.near.data).rglob("*"):
+                if not path.is_dir():
+                    path.unlink()
+            shutil.copytree(saved, self.near.data, dirs_exist_ok=True)
+            self.near.start()
+        return restore
+
     def test_new_messages_of_a_restored_source_are_no_duplicates(self):
+        kinds = ("classic", "quorum", "stream")
+        for kind in kinds:
+            self.queue(self.near.default_client, kind, queue_type=kind)
+            self.queue(self.far.default_client, kind)
+            self.shovel("amqp://", self.far.uri, kind, src_queue=kind, dest_queue=kind,
+                        src_consumer_args={"x-stream-offset": "first"} if kind == "stream" else None)
+            self.publish(self.near, kind, [LAST])
+            self.assertEqual(self.bodies(self.far, kind), [])
+        restore = self.take_snapshot()
+        for body in (b"before the restore", b"after the restore"):
+            for kind in kinds:
+                self.publish(self.near, kind, [body, LAST])
+                self.assertEqual(self.bodies(self.far, kind), [body], kind)
+            restore()
+
+    def test_a_restored_source_without_eras_notices_that_its_directory_is_a_copy(self):
+        self.near = self.home = one_node(self.enterContext, "old", {"warren.cluster.protocol_max": 11})
         self.start()
         saved = f"{self.enterContext(tempfile.TemporaryDirectory())}/data"
         self.near.stop()
@@ -121,6 +159,21 @@ class PairTest(ShovelTest):
             self.near.kill()
             self.near.wipe()
             shutil.copytree(saved, self.near.data)
+
+    def test_a_restored_backlog_that_the_destination_has_forgotten_is_moved_again(self):
+        later = numbers(70_000)  # More than the destination remembers.
+        self.start()
+        self.near.ctl("pause_shovel", "s")
+        self.publish(self.near, "in", [b"backlog", *later])
+        restore = self.take_snapshot()
+        self.near.ctl("resume_shovel", "s")
+        self.publish(self.near, "in", [LAST])
+        self.assertEqual(len(self.bodies(self.far, "out")), len(later) + 1)
+        restore()
+        self.near.ctl("resume_shovel", "s")
+        await_that(lambda: [int(row["messages"]) for row in self.near.rows("list_queues", "messages")] == [0],
+                   "the backlog has moved")
+        self.assertEqual(self.get(self.far.client(), "out").body, b"backlog")
 
     def test_waits_while_the_destination_has_an_alarm(self):
         bodies = numbers(200, size=10_000)

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import signal
 import socket
 import subprocess
@@ -404,6 +405,33 @@ class OtherProtocolsTest(MessageCase):
 
 
 class RedriveCrashTest(MessageCase):
+    def test_new_letters_of_a_restored_queue_are_no_duplicates(self):
+        nodes = self.enterContext(Cluster("abc"))
+        restored = nodes["c"]
+        self.enter_vhost(restored)
+        self.declare("dead", queue_type="classic")
+        self.declare("work", "dead")
+        self.node = nodes["a"]
+
+        def lose_and_redrive(body):
+            self.expire("work", [body])
+            self.await_lengths(dead=1)
+            self.node.ctl("redrive", "-p", self.vhost, "dead")
+            self.assertEqual(self.bodies("work"), [body])
+
+        nodes.await_votes()
+        restored.stop()
+        saved = shutil.copytree(restored.data, restored.folder / "saved", ignore=shutil.ignore_patterns("*.sock"))
+        restored.start()
+        lose_and_redrive(b"before the restore")
+        restored.kill()
+        restored.wipe()
+        shutil.copytree(saved, restored.data)
+        restored.launch()
+        restored.await_log("If its data directory was restored, restart it once more")
+        restored.restart()
+        lose_and_redrive(b"after the restore")
+
     def test_each_letter_is_returned_once_although_nodes_are_killed(self):
         nodes = self.enterContext(Cluster("abc", management=True))
         self.enter_vhost(nodes["a"])

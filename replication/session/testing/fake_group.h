@@ -25,6 +25,7 @@ class FakeGroup final : public GroupHandle {
   raft::LogTime Clock() const override { return now; }
   bool TakesMessages() const override { return takes_messages; }
   uint32_t protocol() const override { return cluster_protocol; }
+  uint64_t nonce() const override { return drawn_nonce; }
   raft::StepResult Propose(std::span<const SealedPayload> payloads) override {
     if (answer != raft::Outcome::kDone) return {.outcome = answer, .first = {}};
     const raft::EntryId first{.index = raft::Index(log.size() + 1), .term = raft::Term(1)};
@@ -76,6 +77,7 @@ class FakeGroup final : public GroupHandle {
   raft::Outcome answer = raft::Outcome::kDone;
   bool takes_messages = true;
   uint32_t cluster_protocol = kProtocolMax;
+  uint64_t drawn_nonce = 1;
   std::vector<raft::Entry> log;
   size_t applied = 0;
   std::vector<std::pair<uint64_t, std::vector<raft::Index>>> reads;
