@@ -174,12 +174,12 @@ StepResult Core::On(const ApplyConfigChange& event) {
   const auto* next = std::get_if<Membership>(&result);
   if (next == nullptr) return {.outcome = Outcome::kInvalidChange, .first = {}};
   member_->SetMembership(*next);
-  if (Leader* leading = AsLeader()) {
-    if (!member_->IsVoter() && member_->config.step_down_on_removal) {
-      BecomeFollower(member_->term, NodeId());
-    } else {
-      leading->OnMembershipChanged();
-    }
+  // A candidate can learn of its removal from a vote.
+  if (member_->role != Role::kFollower && !member_->IsVoter() &&
+      member_->config.step_down_on_removal) {
+    BecomeFollower(member_->term, NodeId());
+  } else if (Leader* leading = AsLeader()) {
+    leading->OnMembershipChanged();
   } else if (!next->IsVoter(leader())) {
     // The leader steps down when it applies this change, and cannot campaign again.
     StopFollowing(leader());

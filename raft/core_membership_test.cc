@@ -170,6 +170,28 @@ TEST(RaftMembershipTest, RemovedLeaderMayLeadUntilItIsReplaced) {
   EXPECT_EQ(cluster.Propose(1, "x").outcome, Outcome::kNotMember);
 }
 
+// It would lead for ever: the members do not tell a former one about their next term.
+TEST(RaftMembershipTest, CandidateThatLearnsOfItsRemovalDoesNotLead) {
+  Config config = GroupConfig();
+  config.pre_vote = false;
+  RaftMember member(config, {.membership = VotersOnly({1, 2, 3, 4, 5}), .term = 1});
+  member.Receive(
+      testing::MakeAppend({.term = 1}, {}, {ChangeEntry(1, 1, MakeChange({Remove(1)}))}));
+  member.Run();
+  member.Step(Campaign{});
+  member.Run();
+  ASSERT_EQ(member.core().role().role, Role::kCandidate);
+  for (const uint64_t voter : {2u, 3u, 4u}) {
+    Message ballot = testing::MakeBallot(MessageType::kVoteResponse, {.from = voter, .term = 2});
+    ballot.commit = Index(1);
+    ballot.context = 1;  // The term of that entry.
+    member.Receive(ballot);
+    member.Run();
+  }
+  ASSERT_EQ(member.core().membership(), VotersOnly({2, 3, 4, 5}));
+  EXPECT_EQ(member.core().role().role, Role::kFollower);
+}
+
 TEST(RaftMembershipTest, RemovingASlowVoterCommitsPendingEntries) {
   RaftMember leader = NewLeader(VotersOnly({1, 2}));
   leader.ProposeChange(MakeChange({Remove(2)}));
