@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 
 #include "base/status_macros.h"
+#include "cluster/catalog/federation_name.h"
 #include "operations/reporter.h"
 #include "replication/protocol/versions.h"
 
@@ -147,9 +148,11 @@ uint64_t CountUnconsumed(const std::vector<broker::QueueRow>& queues) {
 bool HasFormerNodes(const Context& context) {
   bool has_any = false;
   context.LookAtState([&has_any](const cluster::State& state) {
-    const cluster::SiteRole role = state.site()->role;
-    has_any = !state.former_members().empty() || state.site()->epoch != 0 ||
-              (role != cluster::SiteRole::kAlone && role != cluster::SiteRole::kActive);
+    // A pairing begins with the epoch 1. A standby keeps the id of its source when the pairing
+    // ends.
+    has_any = !state.former_members().empty() || state.site()->epoch > 1 ||
+              state.global_parameters().contains(cluster::kLinkIdParameter) ||
+              state.site()->role == cluster::SiteRole::kStandby;
   });
   return has_any;
 }

@@ -1,13 +1,16 @@
-// The cluster name in the upstream queues of exchange links, for a cluster that replaces another.
+// How the links of a cluster that replaces another one find what its links have left.
 //
-// These queues keep messages while no link runs. A promoted standby has a name of its own, but
-// must continue with the queues of its source. After a restore, an operator decides that.
+// Queues and positions at the sources keep messages while no link runs. A promoted standby has a
+// name and an id of its own, but must continue with those of its source. After a restore, an
+// operator decides that.
 #pragma once
 
 namespace warren::cluster {
 
 // A global parameter with a JSON string. If it is not set, the links use the cluster's own name.
 inline constexpr char kFederationNameParameter[] = "internal_federation_name";
+// The same for the cluster's id, which names the queues of shovels and the positions in streams.
+inline constexpr char kLinkIdParameter[] = "internal_link_id";
 // See federation::FormerNames. A standby gets it, but a restore leaves it out.
 inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";
 

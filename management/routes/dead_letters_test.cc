@@ -36,7 +36,11 @@ class RedriveProducerTest : public ApiTest {
     broker::QueuePointer work;
     ASSERT_TRUE(reporter_->context().FindQueue("orders", "dead", &dead).ok());
     ASSERT_TRUE(reporter_->context().FindQueue("orders", "work", &work).ok());
-    const std::string name = absl::StrCat("redrive//", dead->group.value(), "/0");
+    uint64_t era = 0;
+    broker_->node().Do(broker_->node().ShardOfGroup(dead->group), [&](replication::Shard& shard) {
+      era = static_cast<const replication::GroupHandle*>(shard.Find(dead->group))->nonce();
+    });
+    const std::string name = absl::StrCat("redrive//", dead->group.value(), "/0-", absl::Hex(era));
     const std::string properties = amqp::Properties().Encode();
     std::vector<operations::BatchPublisher::Copy> copies(1);
     copies[0].message.producer =
