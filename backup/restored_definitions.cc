@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/mirror.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
@@ -83,6 +84,9 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     const std::string* const vhost = VhostOf(step);
     const auto* const exchange = std::get_if<cluster::DeclareExchange>(&step);
     bool is_wanted = !choice.vhost || (vhost != nullptr && *vhost == *choice.vhost);
+    // The node only advises this parameter.
+    const auto* const global = std::get_if<cluster::PutGlobalParameter>(&step);
+    if (global != nullptr && global->parameter.name == cluster::kLinkIdParameter) is_wanted = true;
     if (choice.is_of_queues_only) {
       const bool is_of_vhost = std::holds_alternative<cluster::PutVhost>(step) ||
                                std::holds_alternative<cluster::SetVhostLimits>(step);

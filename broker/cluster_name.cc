@@ -39,6 +39,11 @@ std::string ClusterId(const Topology& topology) {
   return TextParameter(topology, kClusterIdParameter);
 }
 
+std::string ClusterIdOfLinks(const Topology& topology) {
+  std::string id = TextParameter(topology, cluster::kLinkIdParameter);
+  return id.empty() ? ClusterId(topology) : id;
+}
+
 cluster::PutGlobalParameter NameCluster(std::string_view name) {
   const boost::json::string text(name.data(), name.size());
   return {{.name = kClusterNameParameter, .value_json = boost::json::serialize(text)}};

@@ -122,8 +122,9 @@ void LinkSet::StopOutdated() {
   std::erase_if(runners_, [&](const auto& each) {
     const std::shared_ptr<LinkRunner>& runner = each.second;
     const LinkSpec* const spec = Find(each.first);
-    const bool stays =
-        spec != nullptr && MayRun(*spec) && spec->revision == runner->spec().revision;
+    const bool stays = spec != nullptr && MayRun(*spec) &&
+                       spec->revision == runner->spec().revision &&
+                       spec->source_objects == runner->spec().source_objects;
     if (stays && spec->data != runner->spec().data) runner->SetData(spec->data);
     if (!stays) outdated.push_back(runner);
     return !stays;

@@ -281,11 +281,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     for (LinkProvider* const provider : providers_) {
       for (LinkSpec& spec : provider->List(topology)) specs.push_back(std::move(spec));
     }
-    asio::post(context_,
-               [this, specs = std::move(specs), id = broker::ClusterId(*topology)]() mutable {
-                 links_.Define(std::move(specs), std::move(id));
-                 Select();
-               });
+    asio::post(context_, [this, specs = std::move(specs),
+                          id = broker::ClusterIdOfLinks(*topology)]() mutable {
+      links_.Define(std::move(specs), std::move(id));
+      Select();
+    });
   }
 
   void HandleFinished() {

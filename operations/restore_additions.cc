@@ -9,9 +9,11 @@
 #include "absl/strings/str_join.h"
 
 #include "base/text.h"
+#include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
 #include "cluster/catalog/federation_name.h"
 #include "cluster/catalog/limits.h"
+#include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
 
 namespace warren::operations {
@@ -277,31 +279,49 @@ std::vector<std::string> WarnOfPermissions(const cluster::State& state,
   return warnings;
 }
 
-// The cluster of the backup may still use its upstream queues, so only an operator may decide that
-// this one continues with them. Returns the advice, if that would change something.
-std::optional<std::string> RemoveFederationName(const cluster::State& state,
-                                                std::vector<cluster::Step>* wanted) {
-  std::optional<std::string> name;
-  bool has_upstreams = false;
+// A global parameter with which links continue the work of another cluster's links.
+struct Heritage {
+  const char* parameter;
+  const char* own_parameter;  // Applies if the first one is not set.
+  bool is_of_shovels_too;
+  const char* what;
+};
+constexpr Heritage kHeritages[] = {
+    {cluster::kFederationNameParameter, broker::kClusterNameParameter, false,
+     "the exchange links of the backup have upstream queues with the cluster name "},
+    {cluster::kLinkIdParameter, broker::kClusterIdParameter, true,
+     "links of the backup that read a stream, and its shovels from an exchange, continue where "
+     "they "
+     "were only with the cluster id "}};
+
+// The cluster of the backup may still use what its links have at their sources, so only an operator
+// may decide that this one continues with it. Returns the advice, if that would change something.
+std::optional<std::string> RemoveHeritage(const Heritage& heritage, const cluster::State& state,
+                                          std::vector<cluster::Step>* wanted) {
+  std::optional<std::string> value;
+  bool has_links = false;
   std::erase_if(*wanted, [&](const cluster::Step& step) {
-    if (const auto* const put = std::get_if<cluster::PutParameter>(&step))
-      has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
+    if (const auto* const put = std::get_if<cluster::PutParameter>(&step)) {
+      const std::string& component = put->parameter.component;
+      has_links = has_links || component == cluster::kUpstreamComponent ||
+                  (heritage.is_of_shovels_too && component == cluster::kShovelComponent);
+    }
     const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
     if (put == nullptr) return false;
-    if (put->parameter.name != cluster::kFederationNameParameter)
+    if (put->parameter.name != heritage.parameter)
       return put->parameter.name == cluster::kFormerNamesParameter;
-    name = put->parameter.value_json;
+    value = put->parameter.value_json;
     return true;
   });
-  auto own = state.global_parameters().find(cluster::kFederationNameParameter);
-  if (own == state.global_parameters().end()) own = state.global_parameters().find("cluster_name");
-  const bool is_same = own != state.global_parameters().end() && own->second->value_json == name;
-  if (!name || !has_upstreams || is_same) return std::nullopt;
-  return absl::StrCat(
-      "the exchange links of the backup have upstream queues with the cluster name ", *name,
-      ". If that cluster is gone, get their messages: before you resume the "
-      "upstreams, run `warrenctl set_global_parameter ",
-      cluster::kFederationNameParameter, " '", *name, "'`");
+  const auto& parameters = state.global_parameters();
+  auto own = parameters.find(heritage.parameter);
+  if (own == parameters.end()) own = parameters.find(heritage.own_parameter);
+  const bool is_same = own != parameters.end() && own->second->value_json == value;
+  if (!value || !has_links || is_same) return std::nullopt;
+  return absl::StrCat(heritage.what, *value,
+                      ". If that cluster is gone, get their messages: before you resume the links, "
+                      "run `warrenctl set_global_parameter ",
+                      heritage.parameter, " '", *value, "'`");
 }
 
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
@@ -347,7 +367,10 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   // After recover_majority or a promotion, the cluster has another history, but is not new.
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
-  const std::optional<std::string> advice = RemoveFederationName(state, &wanted);
+  std::vector<std::string> advice;
+  for (const Heritage& heritage : kHeritages) {
+    if (auto text = RemoveHeritage(heritage, state, &wanted)) advice.push_back(*std::move(text));
+  }
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);
@@ -362,7 +385,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   HoldingPlanner holders(&state);
   additions.warnings = WarnOfPermissions(state, wanted);
-  if (advice) additions.warnings.push_back(*advice);
+  additions.warnings.insert(additions.warnings.end(), advice.begin(), advice.end());
   for (cluster::Step& step : wanted) {
     auto* const limits = std::get_if<cluster::SetVhostLimits>(&step);
     if (const auto* const vhost = limits == nullptr ? nullptr : state.FindVhost(limits->vhost)) {

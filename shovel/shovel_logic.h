@@ -26,6 +26,7 @@ struct ShovelData final : links::LinkData {
   std::string user;          // The user who defined the shovel. Empty for static shovels.
   std::string cluster_name;  // The name of this cluster, for the header x-shovelled.
   std::string cluster_id;
+  bool has_inherited_id = false;
   cluster::ShovelKeys keys;
 };
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/uri.h"
 #include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/parameters/shovel.h"
@@ -24,6 +25,14 @@ decltype(links::LinkSpec::make_logic) MakerOf(ShovelLogic::Purpose purpose) {
   };
 }
 
+bool IsLocal(const cluster::ShovelEnd& end) {
+  for (size_t i = 0; i < end.uris.size(); ++i) {
+    const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(end.uris[i].Reveal());
+    if (!uri.ok() || !uri->host.empty()) return false;
+  }
+  return true;
+}
+
 // Adds a link for each worker.
 void AddLinks(const ShovelData& shovel, const std::string& revision,
               std::vector<links::LinkSpec>* specs) {
@@ -41,7 +50,10 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.data = std::make_shared<ShovelData>(shovel);
   spec.make_logic = MakerOf(ShovelLogic::Purpose::kRun);
   spec.source_objects = OwnQueueName(shovel);
-  if (!spec.source_objects.empty()) {
+  // The cluster from which the id is inherited may still run, and use the queue.
+  const bool may_be_foreign =
+      shovel.has_inherited_id && spec.is_paused && !IsLocal(shovel.keys.source);
+  if (!spec.source_objects.empty() && !may_be_foreign) {
     spec.removal = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRemove));
     spec.retirement = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRetire));
   }
@@ -59,7 +71,8 @@ std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
   std::vector<links::LinkSpec> specs;
   ShovelData shovel;
   shovel.cluster_name = cluster_name;
-  shovel.cluster_id = broker::ClusterId(topology);
+  shovel.cluster_id = broker::ClusterIdOfLinks(topology);
+  shovel.has_inherited_id = shovel.cluster_id != broker::ClusterId(topology);
   topology.ForEachVhost([&](const broker::VhostView& vhost) {
     vhost.ForEachParameter(kComponent, [&](const cluster::Parameter& parameter) {
       absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(parameter);
@@ -89,7 +102,7 @@ std::vector<links::LinkSpec> Shovels::List(
     const std::shared_ptr<const broker::Topology>& topology) {
   ShovelData shovel;
   shovel.cluster_name = broker::ClusterName(*topology, cluster_name_);
-  shovel.cluster_id = broker::ClusterId(*topology);
+  shovel.cluster_id = broker::ClusterIdOfLinks(*topology);
   shovel.type = kStatic;
   std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
   for (const StaticShovel& configured : static_shovels_) {

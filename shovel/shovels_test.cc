@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/await_until.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/configured_shovel.h"
 #include "cluster/parameters/shovel.h"
@@ -81,6 +82,26 @@ class ShovelsTest : public ::testing::Test {
   std::unique_ptr<Shovels> shovels_;
   std::unique_ptr<links::LinkSupervisor> links_;
 };
+
+// The cluster whose id this one has inherited may still use the queue.
+TEST_F(ShovelsTest, APausedShovelWithAnInheritedIdLeavesItsRemoteQueue) {
+  const auto deletes_its_queue = [this](const std::string& source) {
+    const std::string value =
+        absl::StrCat(R"({"src-uri": ")", source, R"(", "src-exchange": "x", )",
+                     R"("dest-uri": "amqp://", "paused": true})");
+    EXPECT_TRUE(broker_
+                    ->Submit(cluster::PutParameter{
+                        {.vhost = "/", .component = kComponent, .name = "s", .value_json = value}})
+                    .ok());
+    const links::LinkSpec spec = DynamicShovels(*broker_->topology(), "c", base::Logger()).at(0);
+    return spec.removal != nullptr || spec.retirement != nullptr;
+  };
+  EXPECT_TRUE(deletes_its_queue("amqp://127.0.0.1:1"));
+  ASSERT_TRUE(
+      broker_->Submit(cluster::PutGlobalParameter{{cluster::kLinkIdParameter, R"("other")"}}).ok());
+  EXPECT_FALSE(deletes_its_queue("amqp://127.0.0.1:1"));
+  EXPECT_TRUE(deletes_its_queue("amqp://"));
+}
 
 TEST_F(ShovelsTest, AShovelRunsAsLongAsItIsDefined) {
   NodeClient client(broker_.get(), {});

@@ -156,7 +156,7 @@ void LinkHost::ReadDefinitions() {
   if (std::exchange(seen_version_, topology->version()) == topology->version()) return;
   std::vector<links::LinkSpec> specs = shovel::DynamicShovels(*topology, kCluster, node_.logger());
   for (links::LinkSpec& spec : federation_.List(topology)) specs.push_back(std::move(spec));
-  links_.Define(std::move(specs), broker::ClusterId(*topology));
+  links_.Define(std::move(specs), broker::ClusterIdOfLinks(*topology));
 }
 
 std::vector<NodeId> LinkHost::Nodes() const {

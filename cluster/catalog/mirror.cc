@@ -93,11 +93,14 @@ void AddDelete(const Exchange& exchange, Steps* to) {
 
 // Only in a Mirror. A reader of an older version would adopt the parameter cluster_name.
 constexpr char kSourceNameParameter[] = "internal_source_name";
+constexpr char kSourceIdParameter[] = "internal_source_id";
 
 // Returns nothing for a global parameter that is not sent.
 std::optional<std::string> NameInMirror(const std::string& name) {
   if (name == "cluster_name") return kSourceNameParameter;
-  if (name == kFederationNameParameter || name == kFormerNamesParameter) return name;
+  if (name == "internal_cluster_id") return kSourceIdParameter;
+  if (name == kFederationNameParameter || name == kFormerNamesParameter || name == kLinkIdParameter)
+    return name;
   if (IsLocalParameter(name)) return std::nullopt;
   return name;
 }
@@ -231,7 +234,8 @@ class Differences {
                        if (!IsLocalParameter(each.name) || each.name == kFormerNamesParameter)
                          steps_.emplace_back(PutGlobalParameter{each});
                      });
-    PutFederationName();
+    Inherit(kFederationNameParameter, kSourceNameParameter);
+    Inherit(kLinkIdParameter, kSourceIdParameter);
     const VhostContent nothing;
     for (const auto& [name, wanted] : wanted_.vhosts()) {
       const VhostContent* const own = own_.FindVhost(name);
@@ -242,15 +246,16 @@ class Differences {
   }
 
  private:
-  void PutFederationName() {
+  // Sets `parameter` to what the source has inherited, or else to its own value.
+  void Inherit(const char* parameter, const char* own_of_source) {
     const auto& wanted = wanted_.global_parameters();
-    auto name = wanted.find(kFederationNameParameter);
-    if (name == wanted.end()) name = wanted.find(kSourceNameParameter);
-    if (name == wanted.end()) return;
-    const auto own = own_.global_parameters().find(kFederationNameParameter);
+    auto value = wanted.find(parameter);
+    if (value == wanted.end()) value = wanted.find(own_of_source);
+    if (value == wanted.end()) return;
+    const auto own = own_.global_parameters().find(parameter);
     if (own == own_.global_parameters().end() ||
-        own->second->value_json != name->second->value_json)
-      steps_.emplace_back(PutGlobalParameter{{kFederationNameParameter, name->second->value_json}});
+        own->second->value_json != value->second->value_json)
+      steps_.emplace_back(PutGlobalParameter{{parameter, value->second->value_json}});
   }
 
   std::optional<CopyOf> InStandby(const Queue& wanted) const {

@@ -5,6 +5,8 @@ import collections
 import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import tempfile
 
@@ -12,6 +14,7 @@ from tests.harness import certificates, runner
 from tests.harness.amqp.wire import Value
 from tests.harness.definitions import ADMIN
 from tests.harness.ports import free_port
+from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues, start_rabbitmq
@@ -251,6 +254,60 @@ class PairTest(ShovelTest):
         self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.port}")
         row = self.await_status(state="terminated", termination_reason="refused")
         self.assertNotIn("secret", json.dumps(row))
+
+
+class SuccessorTest(ShovelTest):
+    """Another cluster takes the place of the one that runs the shovels."""
+
+    def begin(self, home):
+        """Leaves a backlog in a stream, and in the queue of a shovel from an exchange."""
+        self.home, self.far = home, one_node(self.enterContext, "far")
+        self.queue(home.client(), "stream", queue_type="stream")
+        for name, source in (("stream", {"src_queue": "stream"}),
+                             ("exchange", {"src_queue": None, "src_exchange": "amq.fanout", "src_exchange_key": ""})):
+            self.queue(self.far.default_client, name)
+            self.shovel("amqp://", self.far.uri, name, dest_queue=name, **source)
+            self.await_status(name, state="running")
+        self.publish_to_both(LAST)
+        for name in ("stream", "exchange"):
+            self.assertEqual(self.bodies(self.far, name), [])
+            home.ctl("pause_shovel", name)
+            self.await_status(name, state="paused")
+        self.publish_to_both(b"backlog")
+
+    def publish_to_both(self, body):
+        self.publish(self.home, "stream", [body])
+        client = self.home.client()
+        client.ask("confirm.select", {})
+        client.publish("amq.fanout", "", body)
+        self.assertEqual(client.next().name, "basic.ack")
+
+    def check_that_it_continues(self, successor):
+        self.home = successor
+        for name in ("stream", "exchange"):
+            successor.ctl("resume_shovel", name)
+            self.await_status(name, state="running")
+        self.publish_to_both(LAST)
+        for name in ("stream", "exchange"):
+            # The first LAST may have been in transit.
+            self.assertEqual(self.bodies(self.far, name) or self.bodies(self.far, name), [b"backlog"], name)
+        self.assertEqual(len(successor.rows("list_queues", "name")), 2)
+
+    def test_a_promoted_standby_continues(self):
+        sites = self.enterContext(Sites())
+        self.begin(sites.east.node)
+        sites.await_copy()
+        sites.switchover()
+        self.check_that_it_continues(sites.west.node)
+
+    def test_a_restored_cluster_continues_after_the_advised_command(self):
+        self.begin(one_node(self.enterContext, "old"))
+        backup = self.home.folder / "backup"
+        self.home.ctl("backup", backup)
+        new = one_node(self.enterContext, "new")
+        advice = re.search(r"`warrenctl (set_global_parameter internal_link_id .*)`", new.attempt("restore", backup).stderr)
+        new.ctl(*shlex.split(advice[1]))
+        self.check_that_it_continues(new)
 
 
 class AccessTest(ShovelTest):
