@@ -164,6 +164,7 @@ void QueueReconciler::Tick() {
   for (Declaration& each : std::exchange(postponed_, {})) Submit(std::move(each));
   if (++ticks_ % kLeaderlessTicks == 0) {
     CollectLeaderless();
+    if (HasInterruptedDeletion()) CollectGroups();
     if (std::exchange(must_compare_again_, false)) trusted_.clear();
   }
   if (!platform_.catalog->is_alone()) {

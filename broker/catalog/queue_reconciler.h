@@ -208,6 +208,7 @@ class QueueReconciler final : public CatalogListener {
   void Compare();
   void HandleUnknown(const Found& found);
   void CollectLeaderless();
+  bool HasInterruptedDeletion();
   void LogStranded(replication::ShardNo shard, std::vector<GroupId> groups);
   void CreateMissingReplicas(std::vector<GroupId> groups);
   void CheckOwners();
@@ -236,6 +237,8 @@ class QueueReconciler final : public CatalogListener {
   std::vector<std::vector<GroupId>> leaderless_;
   // By shard: the groups without a leader for which queue.majority_lost was logged.
   std::vector<std::vector<GroupId>> stranded_;
+  // The queues that had a record although their group was removed, at the last search.
+  absl::flat_hash_set<GroupId> half_deleted_;
   uint64_t ticks_ = 0;
   bool must_compare_again_ = false;  // A group was behind at the last comparison.
   std::vector<Found> found_;

@@ -201,6 +201,17 @@ void QueueReconciler::Compare() {
   FinishStart();
 }
 
+// A new leader can execute a removal whose sender has given up, and so never deletes the record. An
+// ordinary deletion does not last from one search to the next.
+bool QueueReconciler::HasInterruptedDeletion() {
+  const auto before = std::exchange(half_deleted_, {});
+  queues_.ForEachRecord([this](const QueuePointer& queue) {
+    if (queue->is_durable() && platform_.shard->WasRemoved(queue->group))
+      half_deleted_.insert(queue->group);
+  });
+  return std::ranges::any_of(before, [this](GroupId each) { return half_deleted_.contains(each); });
+}
+
 void QueueReconciler::CollectLeaderless() {
   leaderless_.resize(platform_.node->shards());
   stranded_.resize(platform_.node->shards());

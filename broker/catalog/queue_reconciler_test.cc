@@ -308,6 +308,21 @@ TEST_F(QueueReconcilerTest, InterruptedDeletionOfAMovedQueueIsCompletedAfterARes
   EXPECT_TRUE(CatalogNode::Await([&] { return node_.Find("q") == nullptr; }));
 }
 
+TEST_F(QueueReconcilerTest, RemovalThatNobodyAwaitsIsCompleted) {
+  node_.Start();
+  const auto queue = Declare(QueueNamed("q"));
+  node_.KeepQueues();  // The first call compares all groups.
+  Declare(QueueNamed("later"));
+  node_.node().Do(node_.host().shard(), [&](replication::Shard& shard) {
+    shard.Ask(queue->group, queue->members, queue::Remove{}, absl::Minutes(1),
+              [](const replication::Reply&) {});
+  });
+  EXPECT_TRUE(CatalogNode::Await([&] {
+    node_.KeepQueues();
+    return node_.Find("q") == nullptr;
+  }));
+}
+
 TEST_F(QueueReconcilerTest, UnknownGroupIsKept) {
   node_.Start();
   const GroupId stray(1'000'000);
