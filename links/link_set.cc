@@ -28,7 +28,9 @@ std::vector<const LinkSpec*> NewRetirements(const LinkSpec* old, const LinkSpec&
   std::vector<const LinkSpec*> due;
   std::set<std::string> known = {spec.source_objects};
   const LinkSpec* each = old == nullptr ? nullptr : old->retirement.get();
-  if (each != nullptr && each->source_objects != spec.source_objects) due.push_back(each);
+  if (each != nullptr && each->source_objects != spec.source_objects &&
+      (old->inherited_id.empty() || old->inherited_id == spec.inherited_id))
+    due.push_back(each);
   for (; each != nullptr; each = each->retirement.get()) known.insert(each->source_objects);
   for (each = spec.retirement.get(); each != nullptr; each = each->retirement.get()) {
     if (!known.contains(each->source_objects)) due.push_back(each);
@@ -124,7 +126,7 @@ void LinkSet::StopOutdated() {
     const LinkSpec* const spec = Find(each.first);
     const bool stays = spec != nullptr && MayRun(*spec) &&
                        spec->revision == runner->spec().revision &&
-                       spec->source_objects == runner->spec().source_objects;
+                       IdentityOf(*spec) == runner->spec().identity;
     if (stays && spec->data != runner->spec().data) runner->SetData(spec->data);
     if (!stays) outdated.push_back(runner);
     return !stays;
@@ -181,13 +183,17 @@ void LinkSet::UpdateCleanups() {
   });
 }
 
-std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec,
-                                           LinkMemory memory) {
+std::string LinkSet::IdentityOf(const LinkSpec& spec) const {
   const LinkId& id = spec.id;
   const std::string names =
       absl::StrCat(cluster_id_, "\n", id.component, "\n", id.vhost, "\n", id.name, "\n", id.worker,
                    "\n", spec.is_node_local ? self_.value() : 0);
-  spec.identity = absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
+  return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
+}
+
+std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec,
+                                           LinkMemory memory) {
+  spec.identity = IdentityOf(spec);
   return LinkRunner::Start(platform, std::move(spec), platform_.seed + ++started_,
                            std::move(memory));
 }

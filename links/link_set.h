@@ -66,6 +66,7 @@ class LinkSet {
   };
 
   const LinkSpec* Find(const LinkId& link) const;
+  std::string IdentityOf(const LinkSpec& spec) const;
   bool MayRun(const LinkSpec& spec) const;
   void StopOutdated();
   void StartMissing();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
+#include <tuple>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -279,49 +281,75 @@ std::vector<std::string> WarnOfPermissions(const cluster::State& state,
   return warnings;
 }
 
-// A global parameter with which links continue the work of another cluster's links.
-struct Heritage {
-  const char* parameter;
-  const char* own_parameter;  // Applies if the first one is not set.
-  bool is_of_shovels_too;
-  const char* what;
-};
-constexpr Heritage kHeritages[] = {
-    {cluster::kFederationNameParameter, broker::kClusterNameParameter, false,
-     "the exchange links of the backup have upstream queues with the cluster name "},
-    {cluster::kLinkIdParameter, broker::kClusterIdParameter, true,
-     "links of the backup that read a stream, and its shovels from an exchange, continue where "
-     "they "
-     "were only with the cluster id "}};
-
 // The cluster of the backup may still use what its links have at their sources, so only an operator
-// may decide that this one continues with it. Returns the advice, if that would change something.
-std::optional<std::string> RemoveHeritage(const Heritage& heritage, const cluster::State& state,
-                                          std::vector<cluster::Step>* wanted) {
+// may decide that this one continues with it. Returns the value of `parameter` in the backup, if
+// links would otherwise use another one.
+std::optional<std::string> RemoveInherited(const char* parameter, const char* own_parameter,
+                                           const cluster::State& state,
+                                           std::vector<cluster::Step>* wanted) {
   std::optional<std::string> value;
-  bool has_links = false;
   std::erase_if(*wanted, [&](const cluster::Step& step) {
-    if (const auto* const put = std::get_if<cluster::PutParameter>(&step)) {
-      const std::string& component = put->parameter.component;
-      has_links = has_links || component == cluster::kUpstreamComponent ||
-                  (heritage.is_of_shovels_too && component == cluster::kShovelComponent);
-    }
     const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
     if (put == nullptr) return false;
-    if (put->parameter.name != heritage.parameter)
+    if (put->parameter.name != parameter)
       return put->parameter.name == cluster::kFormerNamesParameter;
     value = put->parameter.value_json;
     return true;
   });
-  const auto& parameters = state.global_parameters();
-  auto own = parameters.find(heritage.parameter);
-  if (own == parameters.end()) own = parameters.find(heritage.own_parameter);
-  const bool is_same = own != parameters.end() && own->second->value_json == value;
-  if (!value || !has_links || is_same) return std::nullopt;
-  return absl::StrCat(heritage.what, *value,
-                      ". If that cluster is gone, get their messages: before you resume the links, "
-                      "run `warrenctl set_global_parameter ",
-                      heritage.parameter, " '", *value, "'`");
+  auto own = state.global_parameters().find(parameter);
+  if (own == state.global_parameters().end()) own = state.global_parameters().find(own_parameter);
+  const bool is_same = own != state.global_parameters().end() && own->second->value_json == value;
+  return is_same ? std::nullopt : value;
+}
+
+bool DefinesLinks(const cluster::Parameter& parameter) {
+  return parameter.component == cluster::kUpstreamComponent ||
+         parameter.component == cluster::kShovelComponent;
+}
+
+// Removes the parameters with which links continue the work of another cluster, and advises them.
+std::vector<std::string> AdviseOnLinks(const cluster::State& state,
+                                       std::vector<cluster::Step>* wanted) {
+  const auto name = RemoveInherited(cluster::kFederationNameParameter,
+                                    broker::kClusterNameParameter, state, wanted);
+  const auto id =
+      RemoveInherited(cluster::kLinkIdParameter, broker::kClusterIdParameter, state, wanted);
+  std::set<std::tuple<std::string, std::string, std::string>> restored;
+  bool has_upstreams = false;
+  for (const cluster::Step& step : *wanted) {
+    const auto* const put = std::get_if<cluster::PutParameter>(&step);
+    if (put == nullptr || !DefinesLinks(put->parameter)) continue;
+    restored.emplace(put->parameter.vhost, put->parameter.component, put->parameter.name);
+    has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
+  }
+  bool has_own_links = false;
+  for (const auto& [vhost, content] : state.vhosts()) {
+    for (const auto& [key, each] : content.parameters) {
+      has_own_links |=
+          DefinesLinks(*each) && !restored.contains({vhost, each->component, each->name});
+    }
+  }
+  const auto command = [](const char* parameter, const std::string& value) {
+    return absl::StrCat(". If that cluster is gone, get their messages: before you resume the ",
+                        "links, run `warrenctl set_global_parameter ", parameter, " '", value,
+                        "'`");
+  };
+  std::vector<std::string> advice;
+  if (name && has_upstreams) {
+    advice.push_back(
+        absl::StrCat("the exchange links of the backup have upstream queues with the cluster name ",
+                     *name, command(cluster::kFederationNameParameter, *name)));
+  }
+  if (!id || restored.empty()) return advice;
+  // The id applies to all links, so those of this cluster would lose their positions.
+  advice.push_back(
+      absl::StrCat("links of the backup that read a stream or an exchange have their backlog under "
+                   "the cluster id ",
+                   *id,
+                   has_own_links ? ". This cluster has links of its own, so they start anew; see "
+                                   "docs/shovel.md before you resume them"
+                                 : command(cluster::kLinkIdParameter, *id)));
+  return advice;
 }
 
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
@@ -367,10 +395,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   // After recover_majority or a promotion, the cluster has another history, but is not new.
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
-  std::vector<std::string> advice;
-  for (const Heritage& heritage : kHeritages) {
-    if (auto text = RemoveHeritage(heritage, state, &wanted)) advice.push_back(*std::move(text));
-  }
+  const std::vector<std::string> advice = AdviseOnLinks(state, &wanted);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/uri.h"
 #include "base/planted_bug.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
@@ -35,6 +36,22 @@ client::QueueSpec QueueOf(const cluster::ShovelEnd& end) {
   queue.passive = end.is_predeclared;
   queue.arguments = ToTable(end.queue_arguments);
   return queue;
+}
+
+// A static shovel is a link of its node. The same shovel on a new node, or at the other site,
+// continues where it was.
+std::string FamilyOf(const ShovelData& shovel) {
+  const cluster::ShovelEnd& to = shovel.keys.destination;
+  std::string names =
+      absl::StrCat(shovel.cluster_id, "\n", shovel.name, "\n", to.queue.value_or(""), "\n",
+                   to.exchange.value_or(""), "\n", to.exchange_key.value_or(""));
+  for (size_t i = 0; i < to.uris.size(); ++i) {
+    const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(to.uris[i].Reveal());
+    if (uri.ok())
+      absl::StrAppend(&names, "\n", uri->host, ":", uri->PortOrDefault(), "\n",
+                      uri->vhost.value_or(""));
+  }
+  return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
 }
 
 }  // namespace
@@ -134,6 +151,7 @@ client::ConsumeSpec ShovelLogic::Consumer() const {
   client::ConsumeSpec consumer(source_queue_);
   consumer.consumer_tag = keys_.consumer_tag;
   consumer.arguments = ToTable(keys_.consumer_arguments);
+  if (data_->type == kStatic) consumer.arguments.Set(broker::kLinkFamilyArgument, FamilyOf(*data_));
   return consumer;
 }
 

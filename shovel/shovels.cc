@@ -50,11 +50,12 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.data = std::make_shared<ShovelData>(shovel);
   spec.make_logic = MakerOf(ShovelLogic::Purpose::kRun);
   spec.source_objects = OwnQueueName(shovel);
-  // The cluster from which the id is inherited may still run, and use the queue.
-  const bool may_be_foreign =
-      shovel.has_inherited_id && spec.is_paused && !IsLocal(shovel.keys.source);
-  if (!spec.source_objects.empty() && !may_be_foreign) {
-    spec.removal = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRemove));
+  if (shovel.has_inherited_id && !IsLocal(shovel.keys.source))
+    spec.inherited_id = shovel.cluster_id;
+  if (!spec.source_objects.empty()) {
+    // A clone has its links paused, and must not delete the queue of the original.
+    if (spec.inherited_id.empty() || !spec.is_paused)
+      spec.removal = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRemove));
     spec.retirement = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRetire));
   }
   for (uint32_t worker = 0; worker < shovel.keys.workers; ++worker) {
@@ -103,6 +104,7 @@ std::vector<links::LinkSpec> Shovels::List(
   ShovelData shovel;
   shovel.cluster_name = broker::ClusterName(*topology, cluster_name_);
   shovel.cluster_id = broker::ClusterIdOfLinks(*topology);
+  shovel.has_inherited_id = shovel.cluster_id != broker::ClusterId(*topology);
   shovel.type = kStatic;
   std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
   for (const StaticShovel& configured : static_shovels_) {

@@ -94,7 +94,7 @@ TEST_F(ShovelsTest, APausedShovelWithAnInheritedIdLeavesItsRemoteQueue) {
                         {.vhost = "/", .component = kComponent, .name = "s", .value_json = value}})
                     .ok());
     const links::LinkSpec spec = DynamicShovels(*broker_->topology(), "c", base::Logger()).at(0);
-    return spec.removal != nullptr || spec.retirement != nullptr;
+    return spec.removal != nullptr;
   };
   EXPECT_TRUE(deletes_its_queue("amqp://127.0.0.1:1"));
   ASSERT_TRUE(

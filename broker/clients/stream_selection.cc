@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/ports/link_extensions.h"
 #include "broker/ports/stream_handle.h"
 #include "cluster/access/fingerprint.h"
 
@@ -47,9 +48,15 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
   // The rest of the frame is for its own fields, and for the headers of links.
   selection.properties_bytes_max = platform.config->frame_bytes_max - 1024;
   if (options->link) {  // It starts again if an operator gives it another offset.
-    const uint64_t id = cluster::Fingerprint(absl::StrCat(options->link->id.value()),
-                                             offset == nullptr ? "" : offset->ToText());
-    selection.resume_as = absl::StrCat(std::string(kLinkPositionPrefix), absl::Hex(id));
+    const auto name_of = [offset](uint64_t link) {
+      const uint64_t id =
+          cluster::Fingerprint(absl::StrCat(link), offset == nullptr ? "" : offset->ToText());
+      return absl::StrCat(std::string(kLinkPositionPrefix), absl::Hex(id));
+    };
+    selection.resume_as = name_of(options->link->id.value());
+    const amqp::Value* const family = arguments.Find(kLinkFamilyArgument);
+    if (family != nullptr && family->AsString() != nullptr)
+      selection.else_resume_as = name_of(cluster::Fingerprint(user, *family->AsString()));
     // Only operators can define links without a user. A user must not get a share for each link.
     selection.owner =
         LinkOwner(user.empty() ? options->link->id.value() : cluster::Fingerprint(user));

@@ -46,6 +46,8 @@ struct StreamSelection {
   // If not empty, the stream stores under this name how far the consumer has acknowledged, and a
   // later consumer with this name continues there. Requires: IsLinkPosition().
   std::string resume_as = {};
+  // A second such name, which several consumers share. It applies while the first has no position.
+  std::string else_resume_as = {};
   LinkOwner owner = {};
 };
 

@@ -25,16 +25,23 @@ MessageConsumer::MessageConsumer(Platform platform, QueueConsumer* consumer)
                                                    static_cast<Listener*>(this), std::nullopt)) {
   if (selection_.resume_as.empty()) {
     StartAt(selection_.start);
-    return;
+  } else {
+    ResumeAs(selection_.resume_as);
   }
-  auto on_found = [this](const absl::StatusOr<std::optional<uint64_t>>& stored) {
+}
+
+void MessageConsumer::ResumeAs(const std::string& name) {
+  const bool has_other_name =
+      !selection_.else_resume_as.empty() && name != selection_.else_resume_as;
+  auto on_found = [this, has_other_name](const absl::StatusOr<std::optional<uint64_t>>& stored) {
     if (subscription_ == nullptr) return;
+    if (stored.ok() && !*stored && has_other_name) return ResumeAs(selection_.else_resume_as);
     if (stored.ok() && *stored) resumed_at_ = stream::Offset(**stored);
     if (stored.ok()) return StartAt(resumed_at_ ? *resumed_at_ : selection_.start);
     OnEnd(absl::IsNotFound(stored.status()) ? StreamSubscription::End::kDeleted
                                             : StreamSubscription::End::kUnavailable);
   };
-  platform_.handle->AsStream()->FindTracked(StreamHandle::Tracked::kOffset, selection_.resume_as,
+  platform_.handle->AsStream()->FindTracked(StreamHandle::Tracked::kOffset, name,
                                             lifetime_.Guard(on_found));
 }
 
@@ -86,8 +93,10 @@ void MessageConsumer::Settle(queue::Verdict verdict, queue::KeyRange keys) {
 
 void MessageConsumer::StorePosition() {
   if (selection_.resume_as.empty()) return;
-  platform_.writer->StorePosition(
-      {selection_.resume_as, unacknowledged_.First().value_or(next_.value()), selection_.owner});
+  const uint64_t offset = unacknowledged_.First().value_or(next_.value());
+  platform_.writer->StorePosition({selection_.resume_as, offset, selection_.owner});
+  if (!selection_.else_resume_as.empty())
+    platform_.writer->StorePosition({selection_.else_resume_as, offset, selection_.owner});
 }
 
 std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, queue::Era* era,

@@ -300,6 +300,78 @@ class SuccessorTest(ShovelTest):
         sites.switchover()
         self.check_that_it_continues(sites.west.node)
 
+    def test_an_inherited_queue_is_retired_for_another_key_but_not_for_another_id(self):
+        self.home, far = one_node(self.enterContext, "near"), one_node(self.enterContext, "far")
+        self.home.ctl("set_global_parameter", "internal_link_id", '"original"')
+
+        def define(key):
+            self.shovel(far.uri, "amqp://", src_queue=None, src_exchange="amq.direct", src_exchange_key=key)
+            self.await_status(state="running")
+
+        def consumers():
+            return sorted(int(row["consumers"]) for row in far.rows("list_queues", "consumers"))
+
+        define("old")
+        self.home.ctl("pause_shovel", "s")
+        self.await_status(state="paused")
+        far.default_client.publish("amq.direct", "old", b"backlog")
+        define("new")
+        self.assertEqual(self.get(self.home.default_client, "out").body, b"backlog")
+        await_that(lambda: consumers() == [1], "the queue of the old key is deleted")
+        self.home.ctl("clear_global_parameter", "internal_link_id")
+        await_that(lambda: consumers() == [0, 1], "the shovel has a queue of its own")
+        far.default_client.publish("amq.direct", "new", b"for both")
+        self.assertEqual(self.get(self.home.default_client, "out").body, b"for both")
+        await_that(lambda: "1" in [str(row["messages"]) for row in far.rows("list_queues", "messages")],
+                   "the original's queue keeps its copy")
+
+    def test_a_static_shovel_continues_in_its_stream_at_the_other_site(self):
+        keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
+                "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"}
+        sites = self.enterContext(Sites(settings={f"warren.shovel.s.{key}": each for key, each in keys.items()}))
+        self.home = sites.east.node
+        self.queue(self.home.client(), "stream", queue_type="stream")
+        self.queue(self.home.client(), "out")
+        self.await_status(state="running")
+        await_that(lambda: self.home.ctl("list_stream_tracking", "stream").count("warren-link-") == 2, "it has begun")
+        self.home.client().ask("queue.delete", {"queue": "out"})
+        self.publish(self.home, "stream", [b"backlog", LAST])
+        sites.await_copy()
+        sites.switchover()
+        self.queue(sites.west.node.client(), "out")
+        self.assertEqual(self.bodies(sites.west.node, "out"), [b"backlog"])
+
+    def test_a_restore_advises_no_id_to_a_cluster_with_links_of_its_own(self):
+        self.begin(one_node(self.enterContext, "old"))
+        backup = self.home.folder / "backup"
+        self.home.ctl("backup", backup)
+        self.home = one_node(self.enterContext, "new")
+        self.shovel("amqp://", "amqp://", "own")
+        warning = self.home.attempt("restore", backup).stderr
+        self.assertIn("This cluster has links of its own", warning)
+        self.assertNotIn("internal_link_id", warning)
+
+    def test_a_standby_that_is_split_off_takes_no_messages_of_production(self):
+        far = one_node(self.enterContext, "far")
+        keys = {"src_uri": far.uri, "src_exchange": "amq.fanout", "src_exchange_key": "k", "dest_uri": "amqp://",
+                "dest_queue": "out"}
+        sites = self.enterContext(Sites(settings={f"warren.shovel.s.{key}": each for key, each in keys.items()},
+                                        paired=False))
+        sites.pair("--force")
+        sites.await_copy()
+        production, clone = sites.east.node, sites.west.node
+        production.ctl("standby", "stop")
+        for name in ("internal_federation_name", "internal_link_id"):
+            clone.ctl("clear_global_parameter", name)
+        clone.ctl("standby", "promote", "--force")
+        clone.ctl("standby", "stop")
+        for self.home in (production, clone):
+            self.await_status(state="running")
+        client = far.client()
+        for body in (*numbers(20), LAST):
+            client.publish("amq.fanout", "k", body)
+        self.assertEqual([self.bodies(each, "out") for each in (production, clone)], [numbers(20)] * 2)
+
     def test_a_restored_cluster_continues_after_the_advised_command(self):
         self.begin(one_node(self.enterContext, "old"))
         backup = self.home.folder / "backup"
