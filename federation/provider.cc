@@ -263,8 +263,10 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   };
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get()))
     AddCleanups(*exchange, now.was_in_use, former_names, &spec);
-  // The cluster from which a name is inherited may still run.
-  now.owns_queue = spec.retirement != nullptr && data->federation_name == data->cluster;
+  // The cluster from which a name is inherited may still run. After a switchover, the other site
+  // has inherited this cluster's own name.
+  now.owns_queue = spec.retirement != nullptr &&
+                   listed_->FindGlobalParameter(cluster::kFederationNameParameter) == nullptr;
   known->emplace(spec.id, std::move(now));
   return spec;
 }

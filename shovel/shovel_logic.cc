@@ -1,11 +1,14 @@
 #include "shovel/shovel_logic.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-#include "amqp/uri.h"
 #include "base/planted_bug.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
@@ -39,17 +42,19 @@ client::QueueSpec QueueOf(const cluster::ShovelEnd& end) {
 }
 
 // A static shovel is a link of its node. The same shovel on a new node, or at the other site,
-// continues where it was.
-std::string FamilyOf(const ShovelData& shovel) {
+// continues where it was. Returns nothing if its destination differs on each node.
+std::optional<std::string> FamilyOf(const ShovelData& shovel) {
   const cluster::ShovelEnd& to = shovel.keys.destination;
   std::string names =
       absl::StrCat(shovel.cluster_id, "\n", shovel.name, "\n", to.queue.value_or(""), "\n",
-                   to.exchange.value_or(""), "\n", to.exchange_key.value_or(""));
+                   to.exchange.value_or(""), "\n", to.exchange_key.value_or(""), "\n",
+                   boost::json::serialize(shovel.keys.consumer_arguments));
   for (size_t i = 0; i < to.uris.size(); ++i) {
-    const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(to.uris[i].Reveal());
-    if (uri.ok())
-      absl::StrAppend(&names, "\n", uri->host, ":", uri->PortOrDefault(), "\n",
-                      uri->vhost.value_or(""));
+    const std::string& uri = to.uris[i].Reveal();
+    for (const char* const own_machine : {"localhost", "127.0.0.", "[::1]"}) {
+      if (absl::StrContains(absl::AsciiStrToLower(uri), own_machine)) return std::nullopt;
+    }
+    absl::StrAppend(&names, "\n", uri.substr(uri.find('@') + 1));  // Without a password.
   }
   return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
 }
@@ -151,7 +156,8 @@ client::ConsumeSpec ShovelLogic::Consumer() const {
   client::ConsumeSpec consumer(source_queue_);
   consumer.consumer_tag = keys_.consumer_tag;
   consumer.arguments = ToTable(keys_.consumer_arguments);
-  if (data_->type == kStatic) consumer.arguments.Set(broker::kLinkFamilyArgument, FamilyOf(*data_));
+  if (const auto family = data_->type == kStatic ? FamilyOf(*data_) : std::nullopt)
+    consumer.arguments.Set(broker::kLinkFamilyArgument, *family);
   return consumer;
 }
 

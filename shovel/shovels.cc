@@ -7,6 +7,7 @@
 #include "amqp/uri.h"
 #include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
+#include "cluster/catalog/federation_name.h"
 #include "cluster/parameters/shovel.h"
 #include "shovel/shovel_logic.h"
 
@@ -23,6 +24,11 @@ decltype(links::LinkSpec::make_logic) MakerOf(ShovelLogic::Purpose purpose) {
   return [purpose](const std::shared_ptr<const links::LinkData>& data) {
     return std::make_unique<ShovelLogic>(std::static_pointer_cast<const ShovelData>(data), purpose);
   };
+}
+
+// The id may be this cluster's own, which the other site uses since a switchover.
+bool HasInheritedId(const broker::Topology& topology) {
+  return topology.FindGlobalParameter(cluster::kLinkIdParameter) != nullptr;
 }
 
 bool IsLocal(const cluster::ShovelEnd& end) {
@@ -73,7 +79,7 @@ std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
   ShovelData shovel;
   shovel.cluster_name = cluster_name;
   shovel.cluster_id = broker::ClusterIdOfLinks(topology);
-  shovel.has_inherited_id = shovel.cluster_id != broker::ClusterId(topology);
+  shovel.has_inherited_id = HasInheritedId(topology);
   topology.ForEachVhost([&](const broker::VhostView& vhost) {
     vhost.ForEachParameter(kComponent, [&](const cluster::Parameter& parameter) {
       absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(parameter);
@@ -104,7 +110,7 @@ std::vector<links::LinkSpec> Shovels::List(
   ShovelData shovel;
   shovel.cluster_name = broker::ClusterName(*topology, cluster_name_);
   shovel.cluster_id = broker::ClusterIdOfLinks(*topology);
-  shovel.has_inherited_id = shovel.cluster_id != broker::ClusterId(*topology);
+  shovel.has_inherited_id = HasInheritedId(*topology);
   shovel.type = kStatic;
   std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
   for (const StaticShovel& configured : static_shovels_) {

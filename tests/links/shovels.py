@@ -340,6 +340,12 @@ class SuccessorTest(ShovelTest):
         sites.switchover()
         self.queue(sites.west.node.client(), "out")
         self.assertEqual(self.bodies(sites.west.node, "out"), [b"backlog"])
+        await_that(lambda: len(re.findall(r"warren-link-\w+\s+2\b", sites.west.node.ctl("list_stream_tracking", "stream"))) == 2,
+                   lambda: sites.west.node.ctl("list_stream_tracking", "stream"))
+        sites.await_copy()
+        sites.switchover()
+        self.publish(self.home, "stream", [LAST])
+        self.assertEqual(self.bodies(self.home, "out"), [])
 
     def test_a_restore_advises_no_id_to_a_cluster_with_links_of_its_own(self):
         self.begin(one_node(self.enterContext, "old"))
@@ -351,26 +357,29 @@ class SuccessorTest(ShovelTest):
         self.assertIn("This cluster has links of its own", warning)
         self.assertNotIn("internal_link_id", warning)
 
-    def test_a_standby_that_is_split_off_takes_no_messages_of_production(self):
-        far = one_node(self.enterContext, "far")
-        keys = {"src_uri": far.uri, "src_exchange": "amq.fanout", "src_exchange_key": "k", "dest_uri": "amqp://",
-                "dest_queue": "out"}
-        sites = self.enterContext(Sites(settings={f"warren.shovel.s.{key}": each for key, each in keys.items()},
-                                        paired=False))
-        sites.pair("--force")
+    def test_a_former_active_site_that_is_split_off_takes_no_messages_of_production(self):
+        far, sites = one_node(self.enterContext, "far"), self.enterContext(Sites())
+        clone, production = sites.east.node, sites.west.node
+        self.home = clone
+        self.shovel(far.uri, "amqp://", src_queue=None, src_exchange="amq.fanout", src_exchange_key="k")
+        self.await_status(state="running")
         sites.await_copy()
-        production, clone = sites.east.node, sites.west.node
+        sites.switchover()
+        production.ctl("pause_shovel", "s")
+        await_that(lambda: '"paused"' in clone.ctl("list_parameters"), "the standby knows of the pause")
         production.ctl("standby", "stop")
         for name in ("internal_federation_name", "internal_link_id"):
-            clone.ctl("clear_global_parameter", name)
+            clone.ctl("set_global_parameter", name, '"staging"')
         clone.ctl("standby", "promote", "--force")
         clone.ctl("standby", "stop")
-        for self.home in (production, clone):
-            self.await_status(state="running")
+        clone.ctl("resume_shovel", "s")
+        self.await_status(state="running")
         client = far.client()
         for body in (*numbers(20), LAST):
             client.publish("amq.fanout", "k", body)
-        self.assertEqual([self.bodies(each, "out") for each in (production, clone)], [numbers(20)] * 2)
+        self.assertEqual(self.bodies(clone, "out"), numbers(20))
+        production.ctl("resume_shovel", "s")
+        self.assertEqual(self.bodies(production, "out"), numbers(20))
 
     def test_a_restored_cluster_continues_after_the_advised_command(self):
         self.begin(one_node(self.enterContext, "old"))
