@@ -110,14 +110,9 @@ std::shared_ptr<const links::LinkSpec> RetirementOf(
 }
 
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
-void AddCleanups(const ExchangeLinkData& link, bool was_in_use,
-                 const FormerNames::Entries& former_names, links::LinkSpec* spec) {
-  spec->source_objects = link.federation_name;
-  // The cluster that has the federation name may still run, and use the upstream queue. A restored
-  // cluster begins with paused links, and may have the same name as that of its backup.
-  const bool may_be_foreign =
-      !was_in_use || (link.upstream.is_paused && link.federation_name != link.cluster);
-  if (link.upstream.keeps_resources || may_be_foreign) return;
+void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& former_names,
+                 links::LinkSpec* spec) {
+  if (link.upstream.keeps_resources) return;
   const std::string id = ShortId(spec->id);
   for (auto each = former_names.lower_bound({id, ""});
        each != former_names.end() && each->first.first == id; ++each) {
@@ -261,12 +256,16 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   spec.make_logic = [features = now.features](const std::shared_ptr<const links::LinkData>& each) {
     return MakeLogic(each, features);
   };
-  if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get()))
-    AddCleanups(*exchange, now.was_in_use, former_names, &spec);
-  // The cluster from which a name is inherited may still run. After a switchover, the other site
-  // has inherited this cluster's own name.
-  now.owns_queue = spec.retirement != nullptr &&
-                   listed_->FindGlobalParameter(cluster::kFederationNameParameter) == nullptr;
+  // Another cluster may use an inherited name; after a switchover even if it is this one's own. A
+  // restored cluster begins with paused links, and may have the same name as that of its backup.
+  const bool is_inherited =
+      listed_->FindGlobalParameter(cluster::kFederationNameParameter) != nullptr;
+  const bool may_be_foreign = !now.was_in_use || (upstream.is_paused && is_inherited);
+  if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
+    spec.source_objects = exchange->federation_name;
+    if (!may_be_foreign) AddCleanups(*exchange, former_names, &spec);
+  }
+  now.owns_queue = spec.retirement != nullptr && !is_inherited;
   known->emplace(spec.id, std::move(now));
   return spec;
 }

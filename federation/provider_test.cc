@@ -205,9 +205,12 @@ TEST_F(FederationProviderTest, APausedLinkNeverDeletesTheUpstreamQueueOfAnotherC
   ASSERT_FALSE(List().front().is_paused);
   Put("up", R"({"uri": "amqp://a", "paused": true})");
   EXPECT_NE(List().front().removal, nullptr);
-  Do(cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("production")"}});
-  EXPECT_EQ(List().front().removal, nullptr);
-  EXPECT_EQ(List().front().retirement, nullptr);
+  // After a switchover, the other site uses this cluster's own name.
+  for (const std::string& name : {List().front().source_objects, std::string("production")}) {
+    Do(cluster::PutGlobalParameter{{cluster::kFederationNameParameter, '"' + name + '"'}});
+    EXPECT_EQ(List().front().removal, nullptr) << name;
+    EXPECT_EQ(List().front().retirement, nullptr) << name;
+  }
 }
 
 TEST_F(FederationProviderTest, LinksWithinTheClusterHaveThePermissionsOfTheUpstreamsUser) {

@@ -5,10 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
+#include "amqp/uri.h"
 #include "base/planted_bug.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
@@ -50,11 +50,16 @@ std::optional<std::string> FamilyOf(const ShovelData& shovel) {
                    to.exchange.value_or(""), "\n", to.exchange_key.value_or(""), "\n",
                    boost::json::serialize(shovel.keys.consumer_arguments));
   for (size_t i = 0; i < to.uris.size(); ++i) {
-    const std::string& uri = to.uris[i].Reveal();
-    for (const char* const own_machine : {"localhost", "127.0.0.", "[::1]"}) {
-      if (absl::StrContains(absl::AsciiStrToLower(uri), own_machine)) return std::nullopt;
+    const std::string& text = to.uris[i].Reveal();
+    const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(text);
+    // Without passwords and options. The address of a web server is no AMQP URI.
+    const std::string place =
+        uri.ok() ? absl::StrCat(uri->host, ":", uri->PortOrDefault(), "/", uri->vhost.value_or(""))
+                 : text.substr(std::max(text.find('@') + 1, text.find("//") + 2));
+    for (const char* const own_machine : {"localhost:", "localhost/", "127.", "::1:", "[::1]"}) {
+      if (absl::StartsWithIgnoreCase(place, own_machine)) return std::nullopt;
     }
-    absl::StrAppend(&names, "\n", uri.substr(uri.find('@') + 1));  // Without a password.
+    absl::StrAppend(&names, "\n", place);
   }
   return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
 }
