@@ -139,9 +139,7 @@ function Totals({ of }: { of: Row }) {
         Not consumed, in all <b>{format(sum)}</b>
       </h3>
       <Ways of={of.totals} scale={sum} format={format} />
-      {of.lacks_former_nodes && (
-        <p class="hint">Removed nodes or another cluster may have counted more.</p>
-      )}
+      {of.lacks_former_nodes && <p class="hint">Removed nodes or another cluster may have counted more.</p>}
     </div>
   );
 }
