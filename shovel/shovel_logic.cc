@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
@@ -51,15 +52,18 @@ std::optional<std::string> FamilyOf(const ShovelData& shovel) {
                    boost::json::serialize(shovel.keys.consumer_arguments));
   for (size_t i = 0; i < to.uris.size(); ++i) {
     const std::string& text = to.uris[i].Reveal();
-    const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(text);
-    // Without passwords and options. The address of a web server is no AMQP URI.
-    const std::string place =
-        uri.ok() ? absl::StrCat(uri->host, ":", uri->PortOrDefault(), "/", uri->vhost.value_or(""))
-                 : text.substr(std::max(text.find('@') + 1, text.find("//") + 2));
-    for (const char* const own_machine : {"localhost:", "localhost/", "127.", "::1:", "[::1]"}) {
-      if (absl::StartsWithIgnoreCase(place, own_machine)) return std::nullopt;
+    std::string host;
+    if (const auto uri = amqp::ParseUri(text); uri.ok()) {
+      host = uri->host;
+      absl::StrAppend(&names, "\n", host, ":", uri->PortOrDefault(), "/", uri->vhost.value_or(""));
+    } else if (const auto web = amqp::ParseHttpUri(text); web.ok()) {
+      host = web->server.host;
+      absl::StrAppend(&names, "\n", host, ":", web->PortOrDefault(), web->target);
     }
-    absl::StrAppend(&names, "\n", place);
+    host = absl::AsciiStrToLower(host);
+    if (absl::StrContains(host, "localhost") || host.starts_with("127.") ||
+        host.starts_with("::ffff:127.") || host == "::1")
+      return std::nullopt;
   }
   return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
 }
