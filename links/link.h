@@ -100,8 +100,8 @@ struct LinkSpec {
 
   // Identifies the objects that the link declares for itself at the source. Empty if it has none.
   std::string source_objects{};
-  // If set, they have the id of another cluster, which may still use them. A change of this id then
-  // starts no `retirement`.
+  // If set, those objects are named after this id, and another cluster may still use them. A change
+  // of the id then starts no `retirement`.
   std::string inherited_id{};
   // Links that delete these objects, and end with LinkRun::Finish(). If this node stops earlier,
   // the objects remain. Both may be null; see CleanupOf().

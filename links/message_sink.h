@@ -15,7 +15,7 @@ namespace warren::links {
 // A message between its delivery by the source and its acknowledgement.
 struct HeldMessage {
   KeptMessage content{};
-  size_t bytes = 0;             // What it counts for in the memory limits.
+  size_t bytes = 0;             // The size of the message, for the memory limits.
   bool was_sent = false;        // To the destination, at least once.
   bool is_isolated = false;     // The destination has refused it for its content.
   bool is_returned = false;     // The next confirm does not mean that a queue has it.

@@ -18,8 +18,8 @@ inline constexpr std::string_view kLinksCapability = "warren_links";
 // - The end of the consumer does not delete an auto-delete queue.
 inline constexpr std::string_view kLinkArgument = "x-warren-link";
 
-// Consumer argument: a string that links share if any of them can continue the work of another. A
-// link that has no position in a stream yet begins at the one that these links have stored last.
+// Consumer argument: a string that links share if any of them can continue the work of another. In
+// a stream, a link continues at the position that these links have stored last, or else at its own.
 inline constexpr std::string_view kLinkFamilyArgument = "x-warren-link-family";
 
 // Consumer argument, true: the consumer receives no messages. With kLinkArgument, it makes the

@@ -46,7 +46,8 @@ struct StreamSelection {
   // If not empty, the stream stores under this name how far the consumer has acknowledged, and a
   // later consumer with this name continues there. Requires: IsLinkPosition().
   std::string resume_as = {};
-  // A second such name, which several consumers share. It applies while the first has no position.
+  // A second such name. The consumer stores both, and reads this one if `resume_as` has no
+  // position.
   std::string else_resume_as = {};
   LinkOwner owner = {};
 };
