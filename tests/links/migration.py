@@ -232,6 +232,7 @@ class WarrenTest(MigrationTest):
         self.fill(self.old, "log", [b"old"])
         self.assertIn(("differs", "queue 'log' in vhost '/'"), self.findings(code=0))
         self.migrate("start")
+        await_that(lambda: self.status()["log"]["messages"] is not None, "the new stream has reported its length")
         self.assertEqual((self.status()["log"]["link"], self.status()["log"]["messages"]), ("none", 0))
         await_that(lambda: "is a stream" in self.migrate("finish", code=69).stderr, "only the stream is an obstacle")
         self.fill(self.new, "log", [b"new"])

@@ -174,7 +174,7 @@ class PairTest(ShovelTest):
         self.assertEqual(len(self.bodies(self.far, "out")), len(later) + 1)
         restore()
         self.near.ctl("resume_shovel", "s")
-        await_that(lambda: [int(row["messages"]) for row in self.near.rows("list_queues", "messages")] == [0],
+        await_that(lambda: [row["messages"] for row in self.near.rows("list_queues", "messages")] == [0],
                    "the backlog has moved")
         self.assertEqual(self.get(self.far.client(), "out").body, b"backlog")
 
@@ -309,7 +309,7 @@ class SuccessorTest(ShovelTest):
             self.await_status(state="running")
 
         def consumers():
-            return sorted(int(row["consumers"]) for row in far.rows("list_queues", "consumers"))
+            return sorted((row["consumers"] for row in far.rows("list_queues", "consumers")), key=str)
 
         define("old")
         self.home.ctl("pause_shovel", "s")
