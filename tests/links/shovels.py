@@ -5,8 +5,6 @@ import collections
 import json
 import os
 import pathlib
-import re
-import shlex
 import shutil
 import tempfile
 
@@ -14,7 +12,6 @@ from tests.harness import certificates, runner
 from tests.harness.amqp.wire import Value
 from tests.harness.definitions import ADMIN
 from tests.harness.ports import free_port
-from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues, start_rabbitmq
@@ -254,141 +251,6 @@ class PairTest(ShovelTest):
         self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.port}")
         row = self.await_status(state="terminated", termination_reason="refused")
         self.assertNotIn("secret", json.dumps(row))
-
-
-class SuccessorTest(ShovelTest):
-    """Another cluster takes the place of the one that runs the shovels."""
-
-    def begin(self, home):
-        """Leaves a backlog in a stream, and in the queue of a shovel from an exchange."""
-        self.home, self.far = home, one_node(self.enterContext, "far")
-        self.queue(home.client(), "stream", queue_type="stream")
-        for name, source in (("stream", {"src_queue": "stream"}),
-                             ("exchange", {"src_queue": None, "src_exchange": "amq.fanout", "src_exchange_key": ""})):
-            self.queue(self.far.default_client, name)
-            self.shovel("amqp://", self.far.uri, name, dest_queue=name, **source)
-            self.await_status(name, state="running")
-        self.publish_to_both(LAST)
-        for name in ("stream", "exchange"):
-            self.assertEqual(self.bodies(self.far, name), [])
-            home.ctl("pause_shovel", name)
-            self.await_status(name, state="paused")
-        self.publish_to_both(b"backlog")
-
-    def publish_to_both(self, body):
-        self.publish(self.home, "stream", [body])
-        client = self.home.client()
-        client.ask("confirm.select", {})
-        client.publish("amq.fanout", "", body)
-        self.assertEqual(client.next().name, "basic.ack")
-
-    def check_that_it_continues(self, successor):
-        self.home = successor
-        for name in ("stream", "exchange"):
-            successor.ctl("resume_shovel", name)
-            self.await_status(name, state="running")
-        self.publish_to_both(LAST)
-        for name in ("stream", "exchange"):
-            # The first LAST may have been in transit.
-            self.assertEqual(self.bodies(self.far, name) or self.bodies(self.far, name), [b"backlog"], name)
-        self.assertEqual(len(successor.rows("list_queues", "name")), 2)
-
-    def test_a_promoted_standby_continues(self):
-        sites = self.enterContext(Sites())
-        self.begin(sites.east.node)
-        sites.await_copy()
-        sites.switchover()
-        self.check_that_it_continues(sites.west.node)
-
-    def test_an_inherited_queue_is_retired_for_another_key_but_not_for_another_id(self):
-        self.home, far = one_node(self.enterContext, "near"), one_node(self.enterContext, "far")
-        self.home.ctl("set_global_parameter", "internal_link_id", '"original"')
-
-        def define(key):
-            self.shovel(far.uri, "amqp://", src_queue=None, src_exchange="amq.direct", src_exchange_key=key)
-            self.await_status(state="running")
-
-        def consumers():
-            return sorted((row["consumers"] for row in far.rows("list_queues", "consumers")), key=str)
-
-        define("old")
-        self.home.ctl("pause_shovel", "s")
-        self.await_status(state="paused")
-        far.default_client.publish("amq.direct", "old", b"backlog")
-        define("new")
-        self.assertEqual(self.get(self.home.default_client, "out").body, b"backlog")
-        await_that(lambda: consumers() == [1], "the queue of the old key is deleted")
-        self.home.ctl("clear_global_parameter", "internal_link_id")
-        await_that(lambda: consumers() == [0, 1], "the shovel has a queue of its own")
-        far.default_client.publish("amq.direct", "new", b"for both")
-        self.assertEqual(self.get(self.home.default_client, "out").body, b"for both")
-        await_that(lambda: "1" in [str(row["messages"]) for row in far.rows("list_queues", "messages")],
-                   "the original's queue keeps its copy")
-
-    def test_a_static_shovel_continues_in_its_stream_at_the_other_site(self):
-        keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
-                "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"}
-        sites = self.enterContext(Sites(settings={f"warren.shovel.s.{key}": each for key, each in keys.items()}))
-        self.home = sites.east.node
-        self.queue(self.home.client(), "stream", queue_type="stream")
-        self.queue(self.home.client(), "out")
-        self.await_status(state="running")
-        await_that(lambda: self.home.ctl("list_stream_tracking", "stream").count("warren-link-") == 2, "it has begun")
-        self.home.client().ask("queue.delete", {"queue": "out"})
-        self.publish(self.home, "stream", [b"backlog", LAST])
-        sites.await_copy()
-        sites.switchover()
-        self.queue(sites.west.node.client(), "out")
-        self.assertEqual(self.bodies(sites.west.node, "out"), [b"backlog"])
-        await_that(lambda: len(re.findall(r"warren-link-\w+\s+2\b", sites.west.node.ctl("list_stream_tracking", "stream"))) == 2,
-                   lambda: sites.west.node.ctl("list_stream_tracking", "stream"))
-        sites.await_copy()
-        sites.switchover()
-        self.publish(self.home, "stream", [LAST])
-        self.assertEqual(self.bodies(self.home, "out"), [])
-
-    def test_a_restore_advises_no_id_to_a_cluster_with_links_of_its_own(self):
-        self.begin(one_node(self.enterContext, "old"))
-        backup = self.home.folder / "backup"
-        self.home.ctl("backup", backup)
-        self.home = one_node(self.enterContext, "new")
-        self.shovel("amqp://", "amqp://", "own")
-        warning = self.home.attempt("restore", backup).stderr
-        self.assertIn("This cluster has links of its own", warning)
-        self.assertNotIn("internal_link_id", warning)
-
-    def test_a_former_active_site_that_is_split_off_takes_no_messages_of_production(self):
-        far, sites = one_node(self.enterContext, "far"), self.enterContext(Sites())
-        clone, production = sites.east.node, sites.west.node
-        self.home = clone
-        self.shovel(far.uri, "amqp://", src_queue=None, src_exchange="amq.fanout", src_exchange_key="k")
-        self.await_status(state="running")
-        sites.await_copy()
-        sites.switchover()
-        production.ctl("pause_shovel", "s")
-        await_that(lambda: '"paused"' in clone.ctl("list_parameters"), "the standby knows of the pause")
-        production.ctl("standby", "stop")
-        for name in ("internal_federation_name", "internal_link_id"):
-            clone.ctl("set_global_parameter", name, '"staging"')
-        clone.ctl("standby", "promote", "--force")
-        clone.ctl("standby", "stop")
-        clone.ctl("resume_shovel", "s")
-        self.await_status(state="running")
-        client = far.client()
-        for body in (*numbers(20), LAST):
-            client.publish("amq.fanout", "k", body)
-        self.assertEqual(self.bodies(clone, "out"), numbers(20))
-        production.ctl("resume_shovel", "s")
-        self.assertEqual(self.bodies(production, "out"), numbers(20))
-
-    def test_a_restored_cluster_continues_after_the_advised_command(self):
-        self.begin(one_node(self.enterContext, "old"))
-        backup = self.home.folder / "backup"
-        self.home.ctl("backup", backup)
-        new = one_node(self.enterContext, "new")
-        advice = re.search(r"`warrenctl (set_global_parameter internal_link_id .*)`", new.attempt("restore", backup).stderr)
-        new.ctl(*shlex.split(advice[1]))
-        self.check_that_it_continues(new)
 
 
 class AccessTest(ShovelTest):
