@@ -113,7 +113,8 @@ warren_library(
   EXCEPTIONS
   SOURCES command_line.cc crash_report.cc file_watch.cc process.cc service_notifier.cc
   UNOPTIMISED .*
-  DEPS warren::base absl::status absl::strings absl::symbolize absl::synchronization absl::time CLI11::CLI11)
+  DEPS warren::base absl::status absl::strings absl::symbolize absl::synchronization absl::time CLI11::CLI11
+    gRPC::grpc++)
 
 warren_test(
   NAME server_command_line_tests

@@ -23,10 +23,25 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 
+// What gRPC calls instead of poll(). Declared in src/core/lib/iomgr/ev_posix.h, which is not
+// installed.
+extern int (*grpc_poll_function)(pollfd*, nfds_t, int);
+
 namespace warren::server {
 namespace {
 
 constexpr int kWake = SIGUSR1;
+
+// poll() fails if the kernel lacks memory, or if the limit of descriptors was lowered below the
+// number of sockets. gRPC then spins, and aborts if an operation completes at the same time. After
+// an interruption it tries all sockets instead, so the node keeps working.
+int PollWithoutErrors(pollfd* sockets, nfds_t count, int timeout_ms) {
+  const int ready = poll(sockets, count, timeout_ms);
+  if (ready >= 0 || errno == EINTR) return ready;
+  if (timeout_ms != 0) poll(nullptr, 0, /*timeout=*/1);
+  errno = EINTR;
+  return -1;
+}
 
 // Ignores errors: the start checks later whether the directory is writable, and some file systems
 // do not support owners.
@@ -77,6 +92,7 @@ void TuneLibraries() {
   // causes a third more context switches. Settings in the environment take precedence.
   constexpr int kOverwrite = 0;
   setenv("GRPC_POLL_STRATEGY", "poll", kOverwrite);
+  grpc_poll_function = PollWithoutErrors;
   // Debian's Abseil records the order of locks even in release builds.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }

@@ -1,8 +1,11 @@
 #include "server/process.h"
 
+#include <grpcpp/completion_queue.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -14,6 +17,25 @@ namespace warren::server {
 namespace {
 
 namespace fs = std::filesystem;
+
+// gRPC gives up a wait at an error of poll(), and aborts if an operation has just completed.
+TEST(TuneLibrariesDeathTest, GrpcKeepsWaitingIfItHasMoreDescriptorsThanItsLimit) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto wait = [] {
+    using namespace std::chrono_literals;
+    TuneLibraries();
+    grpc::CompletionQueue queue;
+    void* tag = nullptr;
+    bool ok = false;
+    queue.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + 1ms);  // Opens a descriptor.
+    const rlimit none = {};
+    setrlimit(RLIMIT_NOFILE, &none);
+    const auto begin = std::chrono::steady_clock::now();
+    queue.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + 200ms);
+    _exit(std::chrono::steady_clock::now() - begin >= 100ms ? 0 : 1);
+  };
+  EXPECT_EXIT(wait(), ::testing::ExitedWithCode(0), "");
+}
 
 TEST(EndAtSignalDeathTest, SignalEndsABusyProcess) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
