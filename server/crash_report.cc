@@ -1,6 +1,7 @@
 #include "server/crash_report.h"
 
 #include <execinfo.h>
+#include <grpc/support/log.h>
 #include <unistd.h>
 
 #include <array>
@@ -8,6 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <initializer_list>
+#include <string_view>
 
 #include "absl/debugging/symbolize.h"
 
@@ -37,9 +39,16 @@ void OnCrash(int signal) {
   raise(signal);
 }
 
+// gRPC's other lines are mostly errors of peers, and would lack the limits of our log.
+void WriteOnlyAssertion(gpr_log_func_args* line) {
+  if (std::string_view(line->message).starts_with("assertion failed"))
+    Write({"gRPC: ", line->file, ": ", line->message, "\n"});
+}
+
 }  // namespace
 
 void ReportCrashes(const char* program) {
+  if (std::getenv("GRPC_VERBOSITY") == nullptr) gpr_set_log_function(WriteOnlyAssertion);
   absl::InitializeSymbolizer(program);
   void* frame = nullptr;
   backtrace(&frame, 1);  // The first call loads a library, which a handler must not do.

@@ -1,5 +1,7 @@
 #include "server/crash_report.h"
 
+#include <grpc/support/log.h>
+
 #include <csignal>
 #include <cstdlib>
 
@@ -17,6 +19,17 @@ TEST(CrashReportDeathTest, TheReportNamesTheSignalAndTheCallers) {
   };
   EXPECT_EXIT(crash(), ::testing::KilledBySignal(SIGABRT),
               "crashed with SIGABRT.*CrashReportDeathTest");
+}
+
+TEST(CrashReportDeathTest, GrpcWritesOnlyItsFailedAssertion) {
+  const auto crash = [] {
+    unsetenv("GRPC_VERBOSITY");
+    ReportCrashes("test");
+    gpr_log_verbosity_init();
+    gpr_log(GPR_ERROR, "an error of a peer");
+    GPR_ASSERT(std::getenv("GRPC_VERBOSITY") != nullptr);
+  };
+  EXPECT_EXIT(crash(), ::testing::KilledBySignal(SIGABRT), "^gRPC: [^\n]*assertion failed");
 }
 
 }  // namespace

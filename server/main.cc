@@ -427,9 +427,6 @@ int Main(int argc, const char* const* argv) {
 
 int main(int argc, char** argv) {
   try {
-    // Disables gRPC's own output. It would write errors of peers to the standard error stream,
-    // without our log's limits.
-    setenv("GRPC_VERBOSITY", "NONE", 0);
     warren::server::ReportCrashes(argv[0]);
     const int code = warren::server::Main(argc, argv);
     if (!warren::server::BackgroundCalls::IsAnyRunning()) return code;
