@@ -281,8 +281,9 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     for (LinkProvider* const provider : providers_) {
       for (LinkSpec& spec : provider->List(topology)) specs.push_back(std::move(spec));
     }
-    asio::post(context_, [this, specs = std::move(specs),
-                          id = broker::ClusterIdOfLinks(*topology)]() mutable {
+    asio::post(context_, [this, specs = std::move(specs), id = broker::ClusterIdOfLinks(*topology),
+                          is_active = topology->site().ServesClients()]() mutable {
+      has_definitions_of_active_site_ = is_active;
       links_.Define(std::move(specs), std::move(id));
       Select();
     });
@@ -323,7 +324,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   // while there are links.
   void Select() {
     if (is_stopped_) return;
-    const bool may_run = serves_ && platform_.broker->node().HoldsLease();
+    const bool may_run =
+        serves_ && has_definitions_of_active_site_ && platform_.broker->node().HoldsLease();
     links_.Update({.may_run = may_run,
                    .nodes = lease_.Nodes(),
                    .handover = lease_.Handover(),
@@ -383,6 +385,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   LinkSet links_;
   HandshakeQueue handshakes_{&context_};
   bool serves_ = false;
+  // A promoted node can serve before the watcher has read the last changes of the definitions.
+  bool has_definitions_of_active_site_ = false;
   std::set<std::string> disabled_components_;
   bool is_stopped_ = false;
 
