@@ -97,6 +97,7 @@ struct LinkSpec {
   std::function<std::unique_ptr<LinkLogic>(std::shared_ptr<const LinkData> data)> make_logic{};
   // Identifies the link at its source. Set by the LinkSet that starts the link.
   std::string identity{};
+  std::string period{};  // A part of `identity`. If it changes, the source sees a new link.
 
   // Identifies the objects that the link declares for itself at the source. Empty if it has none.
   std::string source_objects{};

@@ -187,7 +187,7 @@ std::string LinkSet::IdentityOf(const LinkSpec& spec) const {
   const LinkId& id = spec.id;
   const std::string names =
       absl::StrCat(cluster_id_, "\n", id.component, "\n", id.vhost, "\n", id.name, "\n", id.worker,
-                   "\n", spec.is_node_local ? self_.value() : 0);
+                   "\n", spec.is_node_local ? self_.value() : 0, spec.period);
   return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
 }
 

@@ -42,33 +42,40 @@ client::QueueSpec QueueOf(const cluster::ShovelEnd& end) {
   return queue;
 }
 
-// A static shovel is a link of its node. The same shovel on a new node, or at the other site,
-// continues where it was. Returns nothing if its destination differs on each node.
-std::optional<std::string> FamilyOf(const ShovelData& shovel) {
-  const cluster::ShovelEnd& to = shovel.keys.destination;
-  std::string names =
-      absl::StrCat(shovel.cluster_id, "\n", shovel.name, "\n", to.queue.value_or(""), "\n",
-                   to.exchange.value_or(""), "\n", to.exchange_key.value_or(""), "\n",
-                   boost::json::serialize(shovel.keys.consumer_arguments));
-  for (size_t i = 0; i < to.uris.size(); ++i) {
-    const std::string& text = to.uris[i].Reveal();
-    std::string host;
-    if (const auto uri = amqp::ParseUri(text); uri.ok()) {
-      host = uri->host;
-      absl::StrAppend(&names, "\n", host, ":", uri->PortOrDefault(), "/", uri->vhost.value_or(""));
-    } else if (const auto web = amqp::ParseHttpUri(text); web.ok()) {
-      host = web->server.host;
-      absl::StrAppend(&names, "\n", host, ":", web->PortOrDefault(), web->target);
-    }
-    host = absl::AsciiStrToLower(host);
-    if (absl::StrContains(host, "localhost") || host.starts_with("127.") ||
-        host.starts_with("::ffff:127.") || host == "::1")
-      return std::nullopt;
-  }
-  return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
+bool IsLoopback(std::string host) {
+  absl::AsciiStrToLower(&host);
+  return absl::StrContains(host, "localhost") || host.starts_with("127.") ||
+         host.starts_with("::ffff:127.") || host == "::1";
 }
 
 }  // namespace
+
+std::optional<std::string> FamilyOf(const ShovelData& shovel) {
+  if (shovel.type != kStatic) return std::nullopt;
+  const cluster::ShovelEnd& to = shovel.keys.destination;
+  const boost::json::object& arguments = shovel.keys.consumer_arguments;
+  std::string names =
+      absl::StrCat(shovel.cluster_id, "\n", shovel.name, "\n", to.queue.value_or(""), "\n",
+                   to.exchange.value_or(""), "\n", to.exchange_key.value_or(""), "\n",
+                   boost::json::serialize(arguments));
+  bool is_to_loopback = false;
+  for (size_t i = 0; i < to.uris.size(); ++i) {
+    const std::string& text = to.uris[i].Reveal();
+    if (const auto uri = amqp::ParseUri(text); uri.ok()) {
+      is_to_loopback |= IsLoopback(uri->host);
+      absl::StrAppend(&names, "\n", uri->host, ":", uri->PortOrDefault(), "/",
+                      uri->vhost.value_or(""));
+    } else if (const auto web = amqp::ParseHttpUri(text); web.ok()) {
+      is_to_loopback |= IsLoopback(web->server.host);
+      absl::StrAppend(&names, "\n", web->server.host, ":", web->PortOrDefault(), web->target);
+    }
+  }
+  // Each node may have a destination of its own, which then wants the old messages too.
+  const boost::json::value* const offset = arguments.if_contains("x-stream-offset");
+  if (is_to_loopback && offset != nullptr && *offset != "next" && *offset != "last")
+    return std::nullopt;
+  return absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
+}
 
 // The hash separates the shovels of different clusters, and gives a changed binding a new queue.
 std::string OwnQueueName(const ShovelData& shovel) {
@@ -165,7 +172,7 @@ client::ConsumeSpec ShovelLogic::Consumer() const {
   client::ConsumeSpec consumer(source_queue_);
   consumer.consumer_tag = keys_.consumer_tag;
   consumer.arguments = ToTable(keys_.consumer_arguments);
-  if (const auto family = data_->type == kStatic ? FamilyOf(*data_) : std::nullopt)
+  if (const auto family = FamilyOf(*data_))
     consumer.arguments.Set(broker::kLinkFamilyArgument, *family);
   return consumer;
 }

@@ -34,6 +34,10 @@ struct ShovelData final : links::LinkData {
 // shovel. Empty if the shovel needs none.
 std::string OwnQueueName(const ShovelData& shovel);
 
+// A static shovel is a link of its node. The same shovel on a new node, or at the other site,
+// continues where it was. Returns their broker::kLinkFamilyArgument, if they have one.
+std::optional<std::string> FamilyOf(const ShovelData& shovel);
+
 // Moves messages from a queue or exchange to a queue, an exchange or an HTTP server.
 //
 // Declares missing queues as durable. If the definition marks a queue as predeclared, a missing

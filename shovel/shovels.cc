@@ -1,5 +1,6 @@
 #include "shovel/shovels.h"
 
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -117,6 +118,10 @@ std::vector<links::LinkSpec> Shovels::List(
     shovel.name = configured.name;
     shovel.keys = configured.keys;
     AddLinks(shovel, "", &specs);
+    if (!shovel.has_inherited_id || !FamilyOf(shovel)) continue;
+    // The other site has moved on since this node's position of an earlier epoch.
+    for (links::LinkSpec& spec : std::span(specs).last(shovel.keys.workers))
+      spec.period = absl::StrCat("\n", topology->site().epoch);
   }
   return specs;
 }

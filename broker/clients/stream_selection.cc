@@ -55,10 +55,8 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
     };
     selection.resume_as = name_of(options->link->id.value());
     const amqp::Value* const family = arguments.Find(kLinkFamilyArgument);
-    if (family != nullptr && family->AsString() != nullptr) {
-      selection.else_resume_as = std::exchange(
-          selection.resume_as, name_of(cluster::Fingerprint(user, *family->AsString())));
-    }
+    if (family != nullptr && family->AsString() != nullptr)
+      selection.else_resume_as = name_of(cluster::Fingerprint(user, *family->AsString()));
     // Only operators can define links without a user. A user must not get a share for each link.
     selection.owner =
         LinkOwner(user.empty() ? options->link->id.value() : cluster::Fingerprint(user));

@@ -79,28 +79,6 @@ class SuccessorTest(ShovelTest):
         await_that(lambda: "1" in [str(row["messages"]) for row in far.rows("list_queues", "messages")],
                    "the original's queue keeps its copy")
 
-    def test_a_static_shovel_continues_in_its_stream_at_the_other_site(self):
-        keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
-                "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"}
-        sites = self.enterContext(Sites(settings={f"warren.shovel.s.{key}": each for key, each in keys.items()}))
-        self.home = sites.east.node
-        self.queue(self.home.client(), "stream", queue_type="stream")
-        self.queue(self.home.client(), "out")
-        self.await_status(state="running")
-        await_that(lambda: self.home.ctl("list_stream_tracking", "stream").count("warren-link-") == 2, "it has begun")
-        self.home.client().ask("queue.delete", {"queue": "out"})
-        self.publish(self.home, "stream", [b"backlog", LAST])
-        sites.await_copy()
-        sites.switchover()
-        self.queue(sites.west.node.client(), "out")
-        self.assertEqual(self.bodies(sites.west.node, "out"), [b"backlog"])
-        await_that(lambda: len(re.findall(r"warren-link-\w+\s+2\b", sites.west.node.ctl("list_stream_tracking", "stream"))) == 2,
-                   lambda: sites.west.node.ctl("list_stream_tracking", "stream"))
-        sites.await_copy()
-        sites.switchover()
-        self.publish(self.home, "stream", [LAST])
-        self.assertEqual(self.bodies(self.home, "out"), [])
-
     def test_a_restore_advises_no_id_to_a_cluster_with_links_of_its_own(self):
         self.begin(one_node(self.enterContext, "old"))
         backup = self.home.folder / "backup"
@@ -143,6 +121,55 @@ class SuccessorTest(ShovelTest):
         advice = re.search(r"`warrenctl (set_global_parameter internal_link_id .*)`", new.attempt("restore", backup).stderr)
         new.ctl(*shlex.split(advice[1]))
         self.check_that_it_continues(new)
+
+
+def _static(**keys):
+    keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
+            "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"} | keys
+    return {f"warren.shovel.s.{key}": each for key, each in keys.items()}
+
+
+class StaticShovelTest(ShovelTest):
+    """Reads a stream."""
+
+    def await_positions(self, node, offset, count=2):
+        """A shovel stores its own position, and that of its family."""
+        def listed():
+            return node.ctl("list_stream_tracking", "stream")
+        await_that(lambda: len(re.findall(rf"warren-link-\w+\s+{offset}\b", listed())) >= count, listed)
+
+    def test_continues_at_the_other_site_and_back(self):
+        far = one_node(self.enterContext, "far")
+        sites = self.enterContext(Sites(settings=_static(dest_uri=far.uri)))
+        self.home = sites.east.node
+        self.queue(self.home.client(), "stream", queue_type="stream")
+        self.queue(far.default_client, "out")
+        self.await_positions(self.home, 0)
+        far.default_client.ask("queue.delete", {"queue": "out"})
+        self.publish(self.home, "stream", [b"backlog", LAST])
+        sites.await_copy()
+        sites.switchover()
+        self.queue(far.default_client, "out")
+        self.assertEqual(self.bodies(far, "out"), [b"backlog"])
+        self.await_positions(sites.west.node, 2)
+        sites.await_copy()
+        sites.switchover()
+        self.publish(self.home, "stream", [LAST])
+        self.assertEqual(self.bodies(far, "out"), [])
+
+    def test_repeats_nothing_when_a_change_of_its_destination_is_undone(self):
+        self.home = node = one_node(self.enterContext, "one", _static())
+        for name in ("out", "other"):
+            self.queue(node.default_client, name)
+        self.queue(node.default_client, "stream", queue_type="stream")
+        self.await_positions(node, 0)
+        for moved, destination in enumerate(("other", "out"), 1):
+            node.stop()
+            node.settings |= _static(dest_queue=destination)
+            node.start()
+            self.publish(node, "stream", [destination.encode(), LAST])
+            self.assertEqual(self.bodies(node, destination), [destination.encode()])
+            self.await_positions(node, 2 * moved)
 
 
 if __name__ == "__main__":
