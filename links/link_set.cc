@@ -58,6 +58,11 @@ LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
 
 void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
   if (is_stopped_) return;
+  if (cluster_id != cluster_id_ && !may_run_) {
+    // A standby that is split off must leave the objects of the active site alone.
+    specs_.clear();
+    cleanups_.clear();
+  }
   const std::vector<LinkSpec> earlier = std::exchange(specs_, std::move(specs));
   cluster_id_ = std::move(cluster_id);
   std::sort(specs_.begin(), specs_.end(),

@@ -348,7 +348,9 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
                    *id,
                    has_own_links ? ". This cluster has links of its own, so they start anew; see "
                                    "docs/shovel.md before you resume them"
-                                 : command(cluster::kLinkIdParameter, *id)));
+                                 : command(cluster::kLinkIdParameter, *id) +
+                                       ". Static shovels that the old cluster lacked then start "
+                                       "anew in their streams"));
   return advice;
 }
 

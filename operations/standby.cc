@@ -15,6 +15,9 @@
 #include "broker/catalog/catalog_host.h"
 #include "broker/sites/earlier_returns.h"
 #include "broker/sites/site_host.h"
+#include "cluster/catalog/federation_name.h"
+#include "cluster/parameters/shovel.h"
+#include "cluster/parameters/upstream.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {
@@ -209,6 +212,11 @@ boost::json::array SetAsideToJson(const api::StandbyStatus& status) {
   return rows;
 }
 
+bool LacksLinkId(const broker::Topology& topology) {
+  return topology.FindGlobalParameter(cluster::kLinkIdParameter) == nullptr &&
+         !LinkDefinitionsOf(topology).empty();
+}
+
 }  // namespace
 
 broker::SiteStatus OwnSiteStatus(const Context& context) {
@@ -241,6 +249,15 @@ std::vector<broker::QueuePointer> AllQueuesOf(const Context& context) {
     vhost.ForEachQueue([&queues](const broker::QueuePointer& queue) { queues.push_back(queue); });
   });
   return queues;
+}
+
+std::vector<const cluster::Parameter*> LinkDefinitionsOf(const broker::Topology& topology) {
+  std::vector<const cluster::Parameter*> links;
+  topology.ForEachVhost([&links](const broker::VhostView& vhost) {
+    for (const auto component : {cluster::kShovelComponent, cluster::kUpstreamComponent})
+      vhost.ForEachParameter(component, [&links](const auto& each) { links.push_back(&each); });
+  });
+  return links;
 }
 
 std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
@@ -287,6 +304,8 @@ api::StandbyStatus GetStandby(const Context& context, const Report& report, bool
     status.set_runs_alone(site.runs_alone);
     status.set_switchover_failure(site.switchover_failure);
     status.set_kept_user(site.kept_user);
+    status.set_lacks_link_id(site.role == SiteRole::kStandby && own.cut &&
+                             LacksLinkId(*context.broker.topology()));
   }
   MergeLinks(report, &status);  // The configured first role may have a problem, too.
   if (!own.incomplete.empty()) {
@@ -339,6 +358,7 @@ boost::json::object ToJson(const api::StandbyStatus& status) {
   put_text("state", status.state());
   json["is_healthy"] = status.is_healthy();
   put_text("summary", status.summary());
+  if (status.lacks_link_id()) json["lacks_link_id"] = true;
   if (status.has_lag_seconds()) json["lag_seconds"] = status.lag_seconds();
   if (status.has_lag_bytes()) json["lag_bytes"] = status.lag_bytes();
   if (status.has_max_lag_seconds()) json["max_lag_seconds"] = status.max_lag_seconds();

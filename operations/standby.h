@@ -32,6 +32,7 @@ std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
     std::span<const replication::GroupId> groups, std::span<const broker::QueuePointer> queues,
     bool are_copies);
 std::vector<broker::QueuePointer> AllQueuesOf(const Context& context);
+std::vector<const cluster::Parameter*> LinkDefinitionsOf(const broker::Topology& topology);
 boost::json::object ToJson(const api::StandbyStatus& status);  // Without unknown values.
 
 // ---- standby_roles.cc. broker/sites/roles.h has the rules.
@@ -57,6 +58,9 @@ absl::StatusOr<api::StandbyStatus> Promote(
     const Context& context, absl::FunctionRef<void(const api::StandbyStatus&)> before);
 // Also asks each copy, because one may have failed since the last cut.
 absl::StatusOr<api::StandbyStatus> PreviewPromotion(const Context& context);
+// Promotes a standby that no active site is connected to, and ends its pairing. First its links are
+// paused, and get a new name and id, so that they take nothing from those of the active site.
+absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effect);
 
 absl::Status Rejoin(const Context& context, uint64_t planned_epoch);
 

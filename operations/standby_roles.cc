@@ -17,6 +17,9 @@
 #include "broker/ports/availability.h"
 #include "broker/sites/roles.h"
 #include "broker/sites/site_host.h"
+#include "cluster/catalog/federation_name.h"
+#include "cluster/parameters/component.h"
+#include "cluster/parameters/link_control.h"
 #include "operations/preview.h"
 #include "operations/standby.h"
 #include "replication/transport/hello.h"
@@ -31,6 +34,7 @@ using IncompleteQueue = api::StandbyStatus::IncompleteQueue;
 constexpr absl::Duration kRoleLookInterval = absl::Milliseconds(5);
 constexpr absl::Duration kProtocolTimeout = absl::Seconds(10);  // A new cluster needs a second.
 constexpr absl::Duration kCopyTimeout = absl::Seconds(3);
+constexpr absl::Duration kDisconnectTimeout = absl::Seconds(3);
 constexpr absl::Duration kPortsTimeout = absl::Seconds(2);
 
 // With the secret.
@@ -276,6 +280,39 @@ std::optional<cluster::SiteCut> CutOfCopies(const Site& site) {
   return site.role == SiteRole::kReplaced ? std::nullopt : site.cut;
 }
 
+// Returns the changes after which no link of this standby touches what the active site's links use.
+absl::StatusOr<cluster::Batch> SeparateLinks(const Context& context) {
+  // A standby accepts other definitions only after this step.
+  cluster::Batch batch{{cluster::RecordCut{.generation = SiteOf(context).generation}}};
+  const std::string name = absl::StrCat("\"split-", absl::Hex(RandomId()), "\"");
+  for (const char* const parameter : {cluster::kFederationNameParameter, cluster::kLinkIdParameter})
+    batch.steps.emplace_back(cluster::PutGlobalParameter{{parameter, name}});
+  batch.steps.emplace_back(
+      cluster::PutGlobalParameter{{cluster::kStaticShovelsPausedParameter, "true"}});
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  for (const cluster::Parameter* const link : LinkDefinitionsOf(*topology)) {
+    WARREN_ASSIGN_OR_RETURN(cluster::Parameter paused,
+                            cluster::ChangeKey(*link, cluster::kPausedKey, true),
+                            absl::StrCat(link->component, " '", link->name, "'"));
+    batch.steps.emplace_back(cluster::PutParameter{std::move(paused)});
+  }
+  return batch;
+}
+
+absl::Status CheckSplitOff(const Context& context) {
+  if (SiteOf(context).role != SiteRole::kStandby) {
+    return absl::FailedPreconditionError(
+        "only a standby can be split off. If an interrupted `standby split` has promoted this "
+        "site, finish it with `warrenctl standby stop`");
+  }
+  if (context.broker.topology()->settings().protocol < replication::kProtocolEras)
+    return absl::FailedPreconditionError("first upgrade all nodes of this cluster");
+  if (AwaitThat(context, kDisconnectTimeout, [&] { return !GetStandby(context).has_peer_epoch(); }))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the active site is connected; first run `warrenctl standby stop` there");
+}
+
 }  // namespace
 
 absl::StatusOr<api::PairingReply> AllowStandby(const Context& context,
@@ -394,6 +431,23 @@ absl::StatusOr<api::StandbyStatus> Promote(
   WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
   if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
   return absl::FailedPreconditionError("the other site has been promoted later than this one");
+}
+
+absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effect) {
+  WARREN_RETURN_IF_ERROR(CheckSplitOff(context));
+  if (effect == Effect::kPreview) return PreviewPromotion(context);
+  // An active site that was only unreachable must not learn of the promotion: it would stop.
+  WARREN_RETURN_IF_ERROR(ChangeSite(context, effect, [](Site site) -> absl::StatusOr<Site> {
+    if (site.role != SiteRole::kStandby) return absl::AbortedError("the role has changed");
+    site.secret = NewSecret();
+    ++site.generation;  // Ends the current flow.
+    return site;
+  }));
+  WARREN_ASSIGN_OR_RETURN(cluster::Batch separation, SeparateLinks(context));
+  WARREN_RETURN_IF_ERROR(context.broker.Submit(std::move(separation)));
+  WARREN_ASSIGN_OR_RETURN(api::StandbyStatus status, Promote(context, [](const auto&) {}));
+  WARREN_RETURN_IF_ERROR(EndPairing(context, effect));
+  return status;
 }
 
 absl::Status Rejoin(const Context& context, uint64_t planned_epoch) {

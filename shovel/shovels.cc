@@ -114,10 +114,13 @@ std::vector<links::LinkSpec> Shovels::List(
   shovel.has_inherited_id = HasInheritedId(*topology);
   shovel.type = kStatic;
   std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
+  const bool are_paused =
+      topology->FindGlobalParameter(cluster::kStaticShovelsPausedParameter) != nullptr;
   for (const StaticShovel& configured : static_shovels_) {
     shovel.name = configured.name;
     shovel.keys = configured.keys;
-    AddLinks(shovel, "", &specs);
+    shovel.keys.is_paused |= are_paused;
+    AddLinks(shovel, are_paused ? "paused" : "", &specs);
     if (!shovel.has_inherited_id || !FamilyOf(shovel)) continue;
     // The other site has moved on since this node's position of an earlier epoch.
     for (links::LinkSpec& spec : std::span(specs).last(shovel.keys.workers))

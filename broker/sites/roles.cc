@@ -137,7 +137,7 @@ absl::StatusOr<Site> EndPairing(Site site) {
   if (site.role != SiteRole::kActive && !has_never_followed) {
     return WrongRole(site,
                      "end the pairing on the active site. To use this cluster on its own, then run "
-                     "`warrenctl standby promote --force` and `warrenctl standby stop` here");
+                     "`warrenctl standby split` here");
   }
   ChangeRole(SiteRole::kAlone, &site);
   site.secret.clear();

@@ -84,6 +84,11 @@ constexpr char kRiskOfIncomplete[] =
     "a failover with incomplete queues can lose messages that have moved to them from other "
     "queues. Other queues can deliver messages again that were consumed before the cut.";
 
+constexpr char kRiskWithoutLinkId[] =
+    "the active site has an older version. After a promotion, links from streams and exchanges "
+    "would leave their backlog behind. Upgrade it, or run here: warrenctl set_global_parameter "
+    "internal_link_id '\"ID\"', with the internal_cluster_id of the active site.";
+
 void PrintIncomplete(const StandbyStatus& status, Output* output) {
   if (status.incomplete_queues().empty()) return;
   output->Write("These queues are incomplete, and may lack older messages too:\n");
@@ -142,6 +147,7 @@ void PrintStatus(const StandbyStatus& status, Output* output) {
   output->Write(text);
   PrintBlocked(status, output);
   PrintIncomplete(status, output);
+  if (status.lacks_link_id()) output->Write(absl::StrCat("Note that ", kRiskWithoutLinkId, "\n"));
   output->Write(SetAsideText(status));
   if (status.set_aside().empty()) return;
   PrintRows(status.set_aside(), {"id", "vhost", "name", "cause", "since", "state", "messages"},
@@ -179,6 +185,7 @@ absl::Status CheckFollowing(Call& call) {
   if (const std::string text = SetAsideText(status); !text.empty())
     call.output().Warn(text.substr(0, text.size() - 1));
   if (!status.incomplete_queues().empty()) call.output().Warn(kRiskOfIncomplete);
+  if (status.lacks_link_id()) call.output().Warn(kRiskWithoutLinkId);
   if (!status.is_healthy()) {
     return absl::UnavailableError(absl::StrCat(
         status.summary(), status.problem().empty() ? "" : " The problem: ", status.problem()));
@@ -283,7 +290,7 @@ absl::Status StopPairing(Call& call) {
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::EndPairing, StandbyRequest(), &reply));
   call.output().Remark(
       "The pairing has ended. If the other site is a standby, it keeps what it has copied, and "
-      "refuses clients until it is promoted.");
+      "refuses clients. `warrenctl standby split` there makes it a cluster of its own.");
   return absl::OkStatus();
 }
 
@@ -376,6 +383,25 @@ absl::Status Promote(Call& call) {
   return absl::OkStatus();
 }
 
+absl::Status SplitOff(Call& call) {
+  return RunAs(call, call.line(), TimeoutOr(call, kPromotionTimeout), [](Call& patient) {
+    Output& output = patient.output();
+    StandbyStatus status;
+    WARREN_RETURN_IF_ERROR(ExplainTimeout(
+        patient.node().Ask(IsDryRun(patient) ? &Sites::PreviewSplitOff : &Sites::SplitOff,
+                           StandbyRequest(), &status)));
+    (output.WritesText() ? PrintIncomplete : PrintStatus)(status, &output);
+    output.Remark(
+        IsDryRun(patient)
+            ? "dry run: this standby would become a cluster of its own, with all links paused"
+            : "This is now a cluster of its own, and its shovels and upstreams are paused. Resume "
+              "only those that neither read a queue of production nor publish to it.\nStatic "
+              "shovels run after `warrenctl clear_global_parameter "
+              "internal_static_shovels_paused`.");
+    return absl::OkStatus();
+  });
+}
+
 absl::Status Rejoin(Call& call) {
   Line line = call.line();
   line.values["target"] = WordsOf(call);
@@ -407,6 +433,7 @@ constexpr StandbyStep kStandbySteps[] = {
     {"return", ReturnCopies, " ID|QUEUE... | --all [--force]"},
     {"discard", DiscardCopies, " ID|QUEUE... | --all"},
     {"stop", StopPairing},
+    {"split", SplitOff},
 };
 
 bool FitsUsage(const Call& call, std::string_view usage) {
@@ -424,7 +451,7 @@ absl::Status RunStandbyStep(Call& call) {
   if (step == std::end(kStandbySteps)) {
     return absl::InvalidArgumentError(
         "the step must be status, check, allow, follow, switchover, promote, rejoin, return, "
-        "discard or stop");
+        "discard, stop or split");
   }
   if (FitsUsage(call, step->usage)) return step->run(call);
   return absl::InvalidArgumentError(absl::StrCat("expected: warrenctl standby ",
@@ -450,10 +477,12 @@ CommandGroup StandbyCommands() {
             "was replaced: save the messages that only it has, and become the standby. return, on "
             "a site that has set a copy aside: add the messages that the active site has lost to "
             "its queue, and delete the copy. discard: only delete such a copy. stop, on "
-            "the active site: end the pairing.",
+            "the active site: end the pairing. split, on the standby after that: become a cluster "
+            "of its own, with all links paused.",
         .arguments =
             {{"step",
-              "status, check, allow, follow, switchover, promote, rejoin, return, discard or stop"},
+              "status, check, allow, follow, switchover, promote, rejoin, return, discard, stop or "
+              "split"},
              {"argument",
               "allow and follow: the other site's nodes, as host:port of "
               "warren.standby.listener. rejoin: a directory or s3://bucket/prefix for the "

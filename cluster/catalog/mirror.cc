@@ -219,7 +219,8 @@ class Differences {
       if (user.name != site_.kept_user) steps_.emplace_back(DeleteUser{user.name});
     });
     ForEachMissing(own_.global_parameters(), wanted_.global_parameters(), [this](const auto& each) {
-      if (!IsLocalParameter(each.name)) steps_.emplace_back(DeleteGlobalParameter{each.name});
+      if (!IsLocalParameter(each.name) || each.name == kStaticShovelsPausedParameter)
+        steps_.emplace_back(DeleteGlobalParameter{each.name});
     });
     return std::move(steps_);
   }

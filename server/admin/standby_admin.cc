@@ -107,6 +107,18 @@ class StandbyAdmin final : public api::StandbyAdmin::Service {
     return Reply(operations::PreviewPromotion(admin_.For(*call)), reply);
   }
 
+  grpc::Status SplitOff(Call* call, const api::StandbyRequest*,
+                        api::StandbyStatus* reply) override {
+    auto result = operations::SplitOff(admin_.For(*call), Effect::kChange);
+    grpc::Status done = admin_.Done(*call, {.event = "standby.split_off"}, result.status());
+    return done.ok() ? Reply(std::move(result), reply) : done;
+  }
+
+  grpc::Status PreviewSplitOff(Call* call, const api::StandbyRequest*,
+                               api::StandbyStatus* reply) override {
+    return Reply(operations::SplitOff(admin_.For(*call), Effect::kPreview), reply);
+  }
+
   grpc::Status PreviewRejoin(Call* call, const api::StandbyRequest*,
                              api::RejoinPlan* reply) override {
     return ToGrpc(Take(operations::PlanRejoin(admin_.For(*call)), reply));

@@ -1,5 +1,6 @@
 """Links of a cluster that replaces another one, or that is split off from it."""
 
+import json
 import re
 import shlex
 
@@ -79,6 +80,17 @@ class SuccessorTest(ShovelTest):
         await_that(lambda: "1" in [str(row["messages"]) for row in far.rows("list_queues", "messages")],
                    "the original's queue keeps its copy")
 
+    def test_a_standby_warns_while_it_lacks_the_id(self):
+        sites = self.enterContext(Sites())
+        self.home, standby = sites.east.node, sites.west.node
+        self.shovel("amqp://", "amqp://")
+        sites.await_copy()
+        self.assertNotIn("internal_link_id", standby.ctl("standby", "promote"))
+        self.home.kill()
+        standby.ctl("clear_global_parameter", "internal_link_id")  # As with an active site of an older version.
+        self.assertIn("internal_link_id", standby.ctl("standby", "promote"))
+        self.assertIn("internal_link_id", standby.attempt("standby", "check").stderr)
+
     def test_a_restore_advises_no_id_to_a_cluster_with_links_of_its_own(self):
         self.begin(one_node(self.enterContext, "old"))
         backup = self.home.folder / "backup"
@@ -88,30 +100,6 @@ class SuccessorTest(ShovelTest):
         warning = self.home.attempt("restore", backup).stderr
         self.assertIn("This cluster has links of its own", warning)
         self.assertNotIn("internal_link_id", warning)
-
-    def test_a_former_active_site_that_is_split_off_takes_no_messages_of_production(self):
-        far, sites = one_node(self.enterContext, "far"), self.enterContext(Sites())
-        clone, production = sites.east.node, sites.west.node
-        self.home = clone
-        self.shovel(far.uri, "amqp://", src_queue=None, src_exchange="amq.fanout", src_exchange_key="k")
-        self.await_status(state="running")
-        sites.await_copy()
-        sites.switchover()
-        production.ctl("pause_shovel", "s")
-        await_that(lambda: '"paused"' in clone.ctl("list_parameters"), "the standby knows of the pause")
-        production.ctl("standby", "stop")
-        for name in ("internal_federation_name", "internal_link_id"):
-            clone.ctl("set_global_parameter", name, '"staging"')
-        clone.ctl("standby", "promote", "--force")
-        clone.ctl("standby", "stop")
-        clone.ctl("resume_shovel", "s")
-        self.await_status(state="running")
-        client = far.client()
-        for body in (*numbers(20), LAST):
-            client.publish("amq.fanout", "k", body)
-        self.assertEqual(self.bodies(clone, "out"), numbers(20))
-        production.ctl("resume_shovel", "s")
-        self.assertEqual(self.bodies(production, "out"), numbers(20))
 
     def test_a_restored_cluster_continues_after_the_advised_command(self):
         self.begin(one_node(self.enterContext, "old"))
@@ -170,6 +158,101 @@ class StaticShovelTest(ShovelTest):
             self.publish(node, "stream", [destination.encode(), LAST])
             self.assertEqual(self.bodies(node, destination), [destination.encode()])
             self.await_positions(node, 2 * moved)
+
+
+class SplitTest(ShovelTest):
+    """`standby split`. Production has a shovel and a federation link from an exchange of `far`."""
+
+    def begin(self, **choices):
+        self.far = one_node(self.enterContext, "far")
+        self.sites = self.enterContext(Sites(**choices))
+        self.home = home = self.sites.east.node
+        self.exchange(self.far.default_client)
+        self.exchange(home.client())
+        self.queue(home.client(), "federated", "x")
+        home.ctl("set_parameter", "federation-upstream", "far", json.dumps({"uri": self.far.uri, "reconnect-delay": 1}))
+        home.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "far"}')
+        self.shovel(self.far.uri, "amqp://", "d", src_queue=None, src_exchange="x", src_exchange_key="old")
+        self.await_bindings(2)
+        self.await_status("d", state="running")
+
+    def await_bindings(self, count):
+        def listed():
+            return [row for row in self.far.rows("list_bindings") if row["source_name"] == "x"]
+        await_that(lambda: len(listed()) == count, listed)
+
+    def check_that_both_get_everything(self, production, clone):
+        client = self.far.client()
+        self.home = clone
+        self.await_status("d", state="paused")
+        clone.ctl("resume_shovel", "d")
+        clone.ctl("resume_upstream", "far")
+        self.await_bindings(4)
+        for body in (*numbers(20), LAST):
+            client.publish("x", "old", body)
+        for site in (clone, production):
+            for queue in ("out", "federated"):
+                self.assertEqual(self.bodies(site, queue), numbers(20), (site.name, queue))
+        self.await_bindings(4)
+
+    def test_needs_the_end_of_the_pairing(self):
+        self.begin()
+        self.sites.await_copy()
+        production, clone = self.sites.east.node, self.sites.west.node
+        self.assertIn("first run `warrenctl standby stop` there", clone.attempt("standby", "split").stderr)
+        self.assertIn("only a standby", production.attempt("standby", "split").stderr)
+        production.ctl("standby", "stop")
+        clone.ctl("standby", "split", "--dry-run")
+        self.assertEqual(self.sites.west.status()["role"], "standby")
+        clone.ctl("standby", "split")
+        self.assertEqual(self.sites.west.status()["role"], "alone")
+        self.check_that_both_get_everything(production, clone)
+
+    def test_a_former_active_site_leaves_the_queues_that_it_has_used(self):
+        self.begin()
+        self.sites.await_copy()
+        self.sites.switchover()
+        self.sites.await_copy()
+        production, clone = self.sites.west.node, self.sites.east.node
+        production.kill()
+        clone.ctl("standby", "split")
+        clone.ctl("delete_shovel", "d")  # Would delete the queue of production.
+        self.shovel(self.far.uri, "amqp://", "d", src_queue=None, src_exchange="x", src_exchange_key="old", paused=True)
+        production.start()
+        self.check_that_both_get_everything(production, clone)
+        self.assertEqual(self.sites.west.status()["role"], "active")
+
+    def test_forgets_the_queues_that_production_is_to_retire(self):
+        self.begin()
+        production, clone = self.sites.east.node, self.sites.west.node
+        production.ctl("pause_shovel", "d")
+        self.await_status("d", state="paused")
+        self.far.default_client.publish("x", "old", LAST)
+        self.sites.await_copy()
+        clone.ctl("shovel_status")  # Returns when its links have the definition.
+        self.shovel(self.far.uri, "amqp://", "d", src_queue=None, src_exchange="x", src_exchange_key="new", paused=True)
+        self.sites.await_copy()
+        clone.ctl("shovel_status")
+        production.ctl("standby", "stop")
+        clone.ctl("standby", "split")
+        clone.ctl("resume_shovel", "d")
+        self.await_bindings(3)
+        self.far.default_client.publish("x", "new", LAST)
+        self.assertEqual(self.bodies(clone, "out"), [])
+        production.ctl("resume_shovel", "d")
+        self.assertEqual(self.bodies(production, "out"), [])
+
+    def test_static_shovels_wait_for_the_operator(self):
+        sites = self.enterContext(Sites(settings=_static(src_queue="in")))
+        for name in ("in", "out"):
+            self.queue(sites.east.node.client(), name)
+        sites.await_copy()
+        sites.east.node.ctl("standby", "stop")
+        self.home = clone = sites.west.node
+        clone.ctl("standby", "split")
+        self.await_status(state="paused")
+        clone.ctl("clear_global_parameter", "internal_static_shovels_paused")
+        self.await_status(state="running")
 
 
 if __name__ == "__main__":
