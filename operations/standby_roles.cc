@@ -280,6 +280,26 @@ std::optional<cluster::SiteCut> CutOfCopies(const Site& site) {
   return site.role == SiteRole::kReplaced ? std::nullopt : site.cut;
 }
 
+absl::StatusOr<api::StandbyStatus> BecomeActive(
+    const Context& context, absl::FunctionRef<void(const api::StandbyStatus&)> before) {
+  WARREN_ASSIGN_OR_RETURN(const Prospect prospect, ExamineCopies(context));
+  const Site old = SiteOf(context);
+  before(StatusWith(context, prospect, CutOfCopies(old)));
+  if (context.is_cancelled()) return absl::CancelledError("the caller has gone");
+  if (old.role != SiteRole::kTakingOver) {  // Otherwise an earlier call has not waited.
+    WARREN_RETURN_IF_ERROR(ChangeSite(
+        context, Effect::kChange, [](const Site& site) { return broker::ForcePromotion(site); }));
+  }
+  // No cut is recorded after the change of the role.
+  const auto cut = old.role == SiteRole::kReplaced ? std::nullopt : SiteOf(context).cut;
+  const auto is_replaced = [&old](const Site& site) {
+    return site.version > old.version && site.role == SiteRole::kReplaced;
+  };
+  WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
+  if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
+  return absl::FailedPreconditionError("the other site has been promoted later than this one");
+}
+
 // Returns the changes after which no link of this standby touches what the active site's links use.
 absl::StatusOr<cluster::Batch> SeparateLinks(const Context& context) {
   // A standby accepts other definitions only after this step.
@@ -300,11 +320,9 @@ absl::StatusOr<cluster::Batch> SeparateLinks(const Context& context) {
 }
 
 absl::Status CheckSplitOff(const Context& context) {
-  if (SiteOf(context).role != SiteRole::kStandby) {
-    return absl::FailedPreconditionError(
-        "only a standby can be split off. If an interrupted `standby split` has promoted this "
-        "site, finish it with `warrenctl standby stop`");
-  }
+  const Site site = SiteOf(context);
+  if (broker::IsSplitting(site)) return absl::OkStatus();
+  WARREN_RETURN_IF_ERROR(broker::BeginSplit(site, "").status());
   if (context.broker.topology()->settings().protocol < replication::kProtocolEras)
     return absl::FailedPreconditionError("first upgrade all nodes of this cluster");
   if (AwaitThat(context, kDisconnectTimeout, [&] { return !GetStandby(context).has_peer_epoch(); }))
@@ -415,37 +433,27 @@ absl::StatusOr<api::StandbyStatus> PreviewPromotion(const Context& context) {
 
 absl::StatusOr<api::StandbyStatus> Promote(
     const Context& context, absl::FunctionRef<void(const api::StandbyStatus&)> before) {
-  WARREN_ASSIGN_OR_RETURN(const Prospect prospect, ExamineCopies(context));
-  const Site old = SiteOf(context);
-  before(StatusWith(context, prospect, CutOfCopies(old)));
-  if (context.is_cancelled()) return absl::CancelledError("the caller has gone");
-  if (old.role != SiteRole::kTakingOver) {  // Otherwise an earlier call has not waited.
-    WARREN_RETURN_IF_ERROR(ChangeSite(
-        context, Effect::kChange, [](const Site& site) { return broker::ForcePromotion(site); }));
-  }
-  // No cut is recorded after the change of the role.
-  const auto cut = old.role == SiteRole::kReplaced ? std::nullopt : SiteOf(context).cut;
-  const auto is_replaced = [&old](const Site& site) {
-    return site.version > old.version && site.role == SiteRole::kReplaced;
-  };
-  WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
-  if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
-  return absl::FailedPreconditionError("the other site has been promoted later than this one");
+  if (!broker::IsSplitting(SiteOf(context))) return BecomeActive(context, before);
+  return absl::FailedPreconditionError(
+      "a `warrenctl standby split` was interrupted; repeat it, or pair the sites again");
 }
 
 absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effect) {
   WARREN_RETURN_IF_ERROR(CheckSplitOff(context));
-  if (effect == Effect::kPreview) return PreviewPromotion(context);
-  // An active site that was only unreachable must not learn of the promotion: it would stop.
-  WARREN_RETURN_IF_ERROR(ChangeSite(context, effect, [](Site site) -> absl::StatusOr<Site> {
-    if (site.role != SiteRole::kStandby) return absl::AbortedError("the role has changed");
-    site.secret = NewSecret();
-    ++site.generation;  // Ends the current flow.
-    return site;
-  }));
-  WARREN_ASSIGN_OR_RETURN(cluster::Batch separation, SeparateLinks(context));
-  WARREN_RETURN_IF_ERROR(context.broker.Submit(std::move(separation)));
-  WARREN_ASSIGN_OR_RETURN(api::StandbyStatus status, Promote(context, [](const auto&) {}));
+  // An interrupted call may have done some of the steps.
+  const SiteRole role = SiteOf(context).role;
+  api::StandbyStatus status = GetStandby(context);
+  if (effect == Effect::kPreview)
+    return role == SiteRole::kActive ? status : PreviewPromotion(context);
+  if (role == SiteRole::kStandby) {
+    WARREN_RETURN_IF_ERROR(ChangeSite(
+        context, effect, [](const Site& site) { return broker::BeginSplit(site, NewSecret()); }));
+    WARREN_ASSIGN_OR_RETURN(cluster::Batch separation, SeparateLinks(context));
+    WARREN_RETURN_IF_ERROR(context.broker.Submit(std::move(separation)));
+  }
+  if (role != SiteRole::kActive) {
+    WARREN_ASSIGN_OR_RETURN(status, BecomeActive(context, [](const auto&) {}));
+  }
   WARREN_RETURN_IF_ERROR(EndPairing(context, effect));
   return status;
 }

@@ -85,7 +85,8 @@ void ReactAsReplaced(const standby::Greeting& peer, uint64_t random, Site* site)
 }
 
 std::string WhyStrangers(const standby::Greeting& peer, const Site& site) {
-  if (site.role == SiteRole::kAlone) return "one of the clusters is no longer paired";
+  if (site.role == SiteRole::kAlone || IsSplitting(site))
+    return "one of the clusters is no longer paired";
   if (peer.id == site.id) return "an address of the other site leads to the cluster itself";
   if (peer.role > static_cast<uint32_t>(SiteRole::kTakingOver))
     return "one of the sites has an unknown role; upgrade the other one";
@@ -146,6 +147,18 @@ absl::StatusOr<Site> EndPairing(Site site) {
   return Successor(std::move(site));
 }
 
+absl::StatusOr<Site> BeginSplit(Site site, std::string new_secret) {
+  if (site.role != SiteRole::kStandby) return WrongRole(site, "only a standby can be split off");
+  site.secret = std::move(new_secret);
+  site.peer_addresses.clear();
+  ++site.generation;  // Ends the current flow.
+  return Successor(std::move(site));
+}
+
+bool IsSplitting(const Site& site) {
+  return site.role != SiteRole::kAlone && !site.secret.empty() && site.peer_addresses.empty();
+}
+
 absl::StatusOr<Site> RequestSwitchover(Site site, absl::Duration timeout) {
   if (site.role != SiteRole::kStandby) return WrongRole(site, "run this command on the standby");
   if (site.switchover_timeout != 0)
@@ -203,6 +216,8 @@ std::string WhyNoClients(const Site& site, const FirstRole& first) {
 }
 
 standby::Greeting GreetingOf(const Site& site, uint32_t protocol) {
+  // A connection from before the split may still exist, and the new epoch would stop production.
+  if (IsSplitting(site)) return GreetingOf({.id = site.id}, protocol);
   standby::Greeting greeting{.protocol = protocol,
                              .id = site.id,
                              .role = static_cast<uint32_t>(site.role),

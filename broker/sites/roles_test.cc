@@ -73,6 +73,18 @@ TEST_F(SiteRolesTest, RefusesCommandsForTheOtherRole) {
   }
 }
 
+TEST_F(SiteRolesTest, ASplitReplacesNeitherSite) {
+  EXPECT_FALSE(BeginSplit(a_, "").ok());
+  b_ = BeginSplit(b_, std::string(kSiteSecretBytesMin, 'n')).value();
+  EXPECT_FALSE(IsSplitting(FollowActiveSite(b_, AnyPairing(), 3).value()));
+  FailOver();
+  EXPECT_FALSE(Hear(b_, a_).next);
+  a_.epoch = b_.epoch + 1;
+  EXPECT_FALSE(Hear(a_, b_).next);
+  EXPECT_THAT(Hear(a_, b_).refusal, HasSubstr("no longer paired"));
+  EXPECT_FALSE(IsSplitting(EndPairing(b_).value()));
+}
+
 TEST_F(SiteRolesTest, OldSiteKeepsItsQueuesUntilTheSwitchoverIsComplete) {
   HandOver();
   Talk();
