@@ -291,8 +291,10 @@ std::optional<std::string> RemoveInherited(const char* parameter, const char* ow
   std::erase_if(*wanted, [&](const cluster::Step& step) {
     const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
     if (put == nullptr) return false;
-    if (put->parameter.name != parameter)
-      return put->parameter.name == cluster::kFormerNamesParameter;
+    if (const std::string& name = put->parameter.name; name != parameter) {
+      return name == cluster::kFormerNamesParameter ||
+             name == cluster::kStaticShovelsPausedParameter;
+    }
     value = put->parameter.value_json;
     return true;
   });

@@ -11,7 +11,7 @@ namespace warren::cluster {
 inline constexpr char kFederationNameParameter[] = "internal_federation_name";
 // The same for the cluster's id, which names the queues of shovels and the positions in streams.
 inline constexpr char kLinkIdParameter[] = "internal_link_id";
-// While it exists, static shovels do not run. A standby that is split off sets it.
+// While it exists, static shovels do not run. A split sets it, and a restore leaves it out.
 inline constexpr char kStaticShovelsPausedParameter[] = "internal_static_shovels_paused";
 // See federation::FormerNames. A standby gets it, but a restore leaves it out.
 inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";

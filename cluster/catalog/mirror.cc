@@ -95,13 +95,18 @@ void AddDelete(const Exchange& exchange, Steps* to) {
 constexpr char kSourceNameParameter[] = "internal_source_name";
 constexpr char kSourceIdParameter[] = "internal_source_id";
 
+// Returns whether a standby has this global parameter as its source has it.
+bool IsCopied(const std::string& name) {
+  return !IsLocalParameter(name) || name == kStaticShovelsPausedParameter;
+}
+
 // Returns nothing for a global parameter that is not sent.
 std::optional<std::string> NameInMirror(const std::string& name) {
   if (name == "cluster_name") return kSourceNameParameter;
   if (name == "internal_cluster_id") return kSourceIdParameter;
   if (name == kFederationNameParameter || name == kFormerNamesParameter || name == kLinkIdParameter)
     return name;
-  if (IsLocalParameter(name)) return std::nullopt;
+  if (!IsCopied(name)) return std::nullopt;
   return name;
 }
 
@@ -219,8 +224,7 @@ class Differences {
       if (user.name != site_.kept_user) steps_.emplace_back(DeleteUser{user.name});
     });
     ForEachMissing(own_.global_parameters(), wanted_.global_parameters(), [this](const auto& each) {
-      if (!IsLocalParameter(each.name) || each.name == kStaticShovelsPausedParameter)
-        steps_.emplace_back(DeleteGlobalParameter{each.name});
+      if (IsCopied(each.name)) steps_.emplace_back(DeleteGlobalParameter{each.name});
     });
     return std::move(steps_);
   }
@@ -232,7 +236,7 @@ class Differences {
     });
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
                      [this](const auto& each) {
-                       if (!IsLocalParameter(each.name) || each.name == kFormerNamesParameter)
+                       if (IsCopied(each.name) || each.name == kFormerNamesParameter)
                          steps_.emplace_back(PutGlobalParameter{each});
                      });
     Inherit(kFederationNameParameter, kSourceNameParameter);

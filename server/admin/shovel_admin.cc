@@ -78,6 +78,13 @@ class ShovelAdmin final : public api::ShovelAdmin::Service {
   template <typename Request>
   grpc::Status Change(const ServerContext& call, base::LogName event, const Request& request,
                       std::string_view key, const boost::json::value& value) const {
+    if (admin_.platform().config->shovels.by_name.contains(request.name()) &&
+        operations::FindShovel(admin_.context(), request.vhost(), request.name()) == nullptr) {
+      return {grpc::StatusCode::FAILED_PRECONDITION,
+              absl::StrCat("shovel '", request.name(),
+                           "' is static; change it in the configuration file. After `standby "
+                           "split`, clear the global parameter internal_static_shovels_paused")};
+    }
     return ChangeLinks(admin_, call,
                        {.event = event, .vhost = request.vhost(), .name = request.name()},
                        {.component = shovel::kComponent, .key = key, .value = value});

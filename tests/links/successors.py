@@ -251,7 +251,13 @@ class SplitTest(ShovelTest):
         self.home = clone = sites.west.node
         clone.ctl("standby", "split")
         self.await_status(state="paused")
-        clone.ctl("clear_global_parameter", "internal_static_shovels_paused")
+        self.assertIn("internal_static_shovels_paused", clone.attempt("resume_shovel", "s").stderr)
+        sites.exchange_roles()
+        sites.pair("--force")
+        sites.switchover()  # To a standby of the clone.
+        self.home = sites.east.node
+        self.await_status(state="paused")
+        self.home.ctl("clear_global_parameter", "internal_static_shovels_paused")
         self.await_status(state="running")
 
 
