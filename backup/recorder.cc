@@ -12,6 +12,7 @@
 #include "backup/replay.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
+#include "cluster/catalog/federation_name.h"
 
 namespace warren::backup {
 namespace {
@@ -122,6 +123,13 @@ absl::Status Recorder::ChooseSeries(const std::string& cluster, bool has_histori
       return absl::FailedPreconditionError(absl::StrCat(
           archive_.path(), is_partial ? " contains backups" : " contains the messages of a rejoin",
           "; use another target"));
+    }
+    if (cluster.starts_with(cluster::kSplitIdPrefix) &&
+        !last->cluster.starts_with(cluster.substr(0, cluster.find('/')))) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          archive_.path(),
+          " has the backups of another cluster, and this one was split off. Use "
+          "another target here, and continue the backups of production at its own nodes"));
     }
     manifest_ = *std::move(last);
     if (!is_partial && manifest_.cluster == cluster && !manifest_.is_being_deleted &&

@@ -304,12 +304,14 @@ absl::StatusOr<api::StandbyStatus> BecomeActive(
 absl::StatusOr<cluster::Batch> SeparateLinks(const Context& context) {
   // A standby accepts other definitions only after this step.
   cluster::Batch batch{{cluster::RecordCut{.generation = SiteOf(context).generation}}};
-  const std::string name = absl::StrCat("\"split-", absl::Hex(RandomId()), "\"");
+  const std::string name = absl::StrCat(cluster::kSplitIdPrefix, absl::Hex(RandomId()), "\"");
   for (const char* const parameter : {cluster::kFederationNameParameter, cluster::kLinkIdParameter})
     batch.steps.emplace_back(cluster::PutGlobalParameter{{parameter, name}});
   batch.steps.emplace_back(
       cluster::PutGlobalParameter{{cluster::kStaticShovelsPausedParameter, "true"}});
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  if (topology->FindGlobalParameter(cluster::kLastBackupParameter) != nullptr)
+    batch.steps.emplace_back(cluster::DeleteGlobalParameter{cluster::kLastBackupParameter});
   for (const cluster::Parameter* const link : LinkDefinitionsOf(*topology)) {
     WARREN_ASSIGN_OR_RETURN(cluster::Parameter paused,
                             cluster::ChangeKey(*link, cluster::kPausedKey, true),

@@ -83,7 +83,8 @@ void AddDoubtedCopies(const SiteContext& context, raft::LogTime event, SiteStatu
 // A backup that connects again gets the kind that fits the new role.
 std::string WhyNoBackup(SiteHost::Peer kind, const cluster::Site& site) {
   const bool is_of_standby = kind == SiteHost::Peer::kBackupOfStandby;
-  if (is_of_standby ? site.role != SiteRole::kStandby : !HasOwnQueues(site.role))
+  if (IsSplitting(site) ||
+      (is_of_standby ? site.role != SiteRole::kStandby : !HasOwnQueues(site.role)))
     return "the role of the site is changing; try again";
   return is_of_standby && !site.cut
              ? "the standby has no cut yet; wait for `warrenctl standby check`"

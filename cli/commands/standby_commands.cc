@@ -398,6 +398,7 @@ absl::Status SplitOff(Call& call) {
               "only those that neither read a queue of production nor publish to it.\nStatic "
               "shovels run after `warrenctl clear_global_parameter "
               "internal_static_shovels_paused`.");
+    output.Remark("If production's backups were taken here, take them at production from now on.");
     return absl::OkStatus();
   });
 }

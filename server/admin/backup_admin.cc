@@ -7,6 +7,7 @@
 
 #include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
+#include "cluster/catalog/federation_name.h"
 #include "operations/backup_status.h"
 #include "operations/restore.h"
 #include "proto/backup_admin.grpc.pb.h"
@@ -22,6 +23,9 @@ using grpc::ServerContext;
 // The ids of groups can be used again in another cluster, and after the loss of a majority.
 std::string HistoryOfGroups(const broker::Topology& topology) {
   std::string history;
+  const auto* const link_id = topology.FindGlobalParameter(cluster::kLinkIdParameter);
+  if (link_id != nullptr && link_id->value_json.starts_with(cluster::kSplitIdPrefix))
+    history = link_id->value_json + "/";  // See backup::Recorder::ChooseSeries().
   for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
     const cluster::GlobalParameter* const parameter = topology.FindGlobalParameter(name);
     absl::StrAppend(&history, parameter == nullptr ? "" : parameter->value_json, "/");

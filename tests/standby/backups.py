@@ -39,6 +39,18 @@ class BackupOfStandbyTest(_Test):
         """A standby takes no messages, so the active site keeps the backup busy."""
         return super().await_cut(self.east.node)
 
+    def test_a_standby_that_was_split_off_needs_a_target_of_its_own(self):
+        clone = self.west.node
+        declare(self.east, "q", QUORUM)
+        self.sites.await_copy()
+        clone.ctl("backup", self.target)
+        self.east.node.ctl("standby", "stop")
+        clone.ctl("standby", "split")
+        self.assertIsNone(clone.rows("backup_status")["age_seconds"])
+        self.assertIn("this one was split off", clone.attempt("backup", self.target).stderr)
+        for _ in range(2):
+            clone.ctl("backup", clone.folder / "own")
+
     def test_one_queue_returns_to_the_active_site(self):
         set_policy(self.east, "local", {"standby": False})
         log = [os.urandom(100_000) for _ in range(10)]
