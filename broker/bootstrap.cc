@@ -17,9 +17,34 @@
 #include "broker/events/system_exchanges.h"
 #include "broker/ports/reply_status.h"
 #include "cluster/catalog/limits.h"
+#include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
+#include "cluster/parameters/link_control.h"
+#include "cluster/parameters/shovel.h"
+#include "cluster/parameters/upstream.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::broker {
+namespace {
+
+// The definitions may be those of production, so only an operator may start a link.
+absl::Status KeepLinkPaused(const Topology& now, cluster::Step* step) {
+  auto* const put = std::get_if<cluster::PutParameter>(step);
+  if (put == nullptr) return absl::OkStatus();
+  cluster::Parameter& link = put->parameter;
+  if (link.component != cluster::kShovelComponent && link.component != cluster::kUpstreamComponent)
+    return absl::OkStatus();
+  const VhostView* const vhost = now.FindVhost(link.vhost);
+  const auto* const stored =
+      vhost == nullptr ? nullptr : vhost->FindParameter(link.component, link.name);
+  if (stored != nullptr &&
+      cluster::ParseStoredJson(stored->value_json) == cluster::ParseStoredJson(link.value_json))
+    return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(link, cluster::ChangeKey(link, cluster::kPausedKey, true));
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 // ---- Commands -----------------------------------------------------------------------------------
 
@@ -147,6 +172,8 @@ absl::Status CatalogWriter::AddFile(std::string_view source, std::string_view js
   auto& [now, batch, step, declared] = *to;
   step.left_out.insert(step.left_out.end(), import.left_out.begin(), import.left_out.end());
   for (size_t i = 0; i < import.batch.steps.size(); ++i) {
+    if (IsSplitOff(now))
+      WARREN_RETURN_IF_ERROR(KeepLinkPaused(now, &import.batch.steps[i]), import.paths[i]);
     const auto* const vhost = std::get_if<cluster::PutVhost>(&import.batch.steps[i]);
     const std::string new_vhost =
         vhost != nullptr && now.FindVhost(vhost->name) == nullptr ? vhost->name : "";

@@ -39,6 +39,11 @@ std::string ClusterId(const Topology& topology) {
   return TextParameter(topology, kClusterIdParameter);
 }
 
+bool IsSplitOff(const Topology& topology) {
+  const auto* const id = topology.FindGlobalParameter(cluster::kLinkIdParameter);
+  return id != nullptr && id->value_json.starts_with(cluster::kSplitIdPrefix);
+}
+
 std::string ClusterIdOfLinks(const Topology& topology) {
   std::string id = TextParameter(topology, cluster::kLinkIdParameter);
   return id.empty() ? ClusterId(topology) : id;

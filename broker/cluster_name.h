@@ -21,6 +21,9 @@ inline constexpr char kClusterIdParameter[] = "internal_cluster_id";
 // than 255 bytes.
 std::string ClusterName(const Topology& topology, const std::string& configured);
 std::string ClusterId(const Topology& topology);
+// Returns whether the cluster was split off, or is the standby of such a cluster.
+bool IsSplitOff(const Topology& topology);
+
 // Returns cluster::kLinkIdParameter; ClusterId() if it is not set or invalid.
 std::string ClusterIdOfLinks(const Topology& topology);
 // Returns cluster::kFederationNameParameter; `own` if it is not set or invalid.

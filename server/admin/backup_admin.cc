@@ -23,9 +23,8 @@ using grpc::ServerContext;
 // The ids of groups can be used again in another cluster, and after the loss of a majority.
 std::string HistoryOfGroups(const broker::Topology& topology) {
   std::string history;
-  const auto* const link_id = topology.FindGlobalParameter(cluster::kLinkIdParameter);
-  if (link_id != nullptr && link_id->value_json.starts_with(cluster::kSplitIdPrefix))
-    history = link_id->value_json + "/";  // See backup::Recorder::ChooseSeries().
+  if (broker::IsSplitOff(topology))  // See backup::Recorder::ChooseSeries().
+    history = topology.FindGlobalParameter(cluster::kLinkIdParameter)->value_json + "/";
   for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
     const cluster::GlobalParameter* const parameter = topology.FindGlobalParameter(name);
     absl::StrAppend(&history, parameter == nullptr ? "" : parameter->value_json, "/");

@@ -242,6 +242,26 @@ class SplitTest(ShovelTest):
         production.ctl("resume_shovel", "d")
         self.assertEqual(self.bodies(production, "out"), [])
 
+    def test_an_import_starts_no_link(self):
+        self.begin()
+        production, clone = self.sites.east.node, self.sites.west.node
+        exported = production.folder / "exported.json"
+        production.ctl("export_definitions", exported)
+        self.sites.await_copy()
+        production.ctl("standby", "stop")
+        clone.ctl("standby", "split")
+        clone.stop()
+        clone.settings["load_definitions"] = exported
+        clone.start()
+
+        def paused():
+            return {row["name"]: row["value"].get("paused", False) for row in clone.rows("list_parameters")}
+        self.assertEqual(paused(), {"d": True, "far": True})
+        clone.ctl("delete_shovel", "d")
+        clone.ctl("resume_upstream", "far")
+        clone.ctl("import_definitions", exported)
+        self.assertEqual(paused(), {"d": True, "far": False})
+
     def test_static_shovels_wait_for_the_operator(self):
         sites = self.enterContext(Sites(settings=_static(src_queue="in")))
         for name in ("in", "out"):
