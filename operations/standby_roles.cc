@@ -281,14 +281,19 @@ std::optional<cluster::SiteCut> CutOfCopies(const Site& site) {
 }
 
 absl::StatusOr<api::StandbyStatus> BecomeActive(
-    const Context& context, absl::FunctionRef<void(const api::StandbyStatus&)> before) {
+    const Context& context, bool splits,
+    absl::FunctionRef<void(const api::StandbyStatus&)> before) {
   WARREN_ASSIGN_OR_RETURN(const Prospect prospect, ExamineCopies(context));
   const Site old = SiteOf(context);
   before(StatusWith(context, prospect, CutOfCopies(old)));
   if (context.is_cancelled()) return absl::CancelledError("the caller has gone");
   if (old.role != SiteRole::kTakingOver) {  // Otherwise an earlier call has not waited.
-    WARREN_RETURN_IF_ERROR(ChangeSite(
-        context, Effect::kChange, [](const Site& site) { return broker::ForcePromotion(site); }));
+    const auto promote = [splits](const Site& site) -> absl::StatusOr<Site> {
+      if (broker::IsSplitting(site) == splits) return broker::ForcePromotion(site);
+      return absl::FailedPreconditionError(
+          "`warrenctl standby split` has not finished; repeat it, or pair the sites again");
+    };
+    WARREN_RETURN_IF_ERROR(ChangeSite(context, Effect::kChange, promote));
   }
   // No cut is recorded after the change of the role.
   const auto cut = old.role == SiteRole::kReplaced ? std::nullopt : SiteOf(context).cut;
@@ -435,9 +440,7 @@ absl::StatusOr<api::StandbyStatus> PreviewPromotion(const Context& context) {
 
 absl::StatusOr<api::StandbyStatus> Promote(
     const Context& context, absl::FunctionRef<void(const api::StandbyStatus&)> before) {
-  if (!broker::IsSplitting(SiteOf(context))) return BecomeActive(context, before);
-  return absl::FailedPreconditionError(
-      "a `warrenctl standby split` was interrupted; repeat it, or pair the sites again");
+  return BecomeActive(context, /*splits=*/false, before);
 }
 
 absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effect) {
@@ -454,7 +457,7 @@ absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effec
     WARREN_RETURN_IF_ERROR(context.broker.Submit(std::move(separation)));
   }
   if (role != SiteRole::kActive) {
-    WARREN_ASSIGN_OR_RETURN(status, BecomeActive(context, [](const auto&) {}));
+    WARREN_ASSIGN_OR_RETURN(status, BecomeActive(context, /*splits=*/true, [](const auto&) {}));
   }
   WARREN_RETURN_IF_ERROR(EndPairing(context, effect));
   return status;

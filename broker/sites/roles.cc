@@ -140,6 +140,8 @@ absl::StatusOr<Site> EndPairing(Site site) {
                      "end the pairing on the active site. To use this cluster on its own, then run "
                      "`warrenctl standby split` here");
   }
+  // The former active site may have the secret of this one's next pairing.
+  if (IsSplitting(site)) site.id = site.epoch = 0;
   ChangeRole(SiteRole::kAlone, &site);
   site.secret.clear();
   site.peer_addresses.clear();

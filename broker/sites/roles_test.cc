@@ -85,6 +85,15 @@ TEST_F(SiteRolesTest, ASplitReplacesNeitherSite) {
   EXPECT_FALSE(IsSplitting(EndPairing(b_).value()));
 }
 
+TEST_F(SiteRolesTest, ASiteThatWasSplitOffIsAStrangerEvenWithTheOldSecret) {
+  b_ = BeginSplit(b_, std::string(kSiteSecretBytesMin, 'n')).value();
+  FailOver();
+  b_ = AllowStandby(EndPairing(b_).value(), AnyPairing(), 3).value();
+  EXPECT_THAT(Hear(b_, a_).refusal, HasSubstr("not the one that the active site knows"));
+  a_ = AllowStandby(a_, AnyPairing(), 4).value();
+  EXPECT_THAT(Hear(b_, a_).refusal, HasSubstr("both sites are active"));
+}
+
 TEST_F(SiteRolesTest, OldSiteKeepsItsQueuesUntilTheSwitchoverIsComplete) {
   HandOver();
   Talk();

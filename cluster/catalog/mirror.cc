@@ -256,11 +256,13 @@ class Differences {
     const auto& wanted = wanted_.global_parameters();
     auto value = wanted.find(parameter);
     if (value == wanted.end()) value = wanted.find(own_of_source);
-    if (value == wanted.end()) return;
     const auto own = own_.global_parameters().find(parameter);
-    if (own == own_.global_parameters().end() ||
-        own->second->value_json != value->second->value_json)
+    const std::string stored = own == own_.global_parameters().end() ? "" : own->second->value_json;
+    if (value == wanted.end()) {  // The source is older. An operator may have set the parameter.
+      if (stored.starts_with(kSplitIdPrefix)) steps_.emplace_back(DeleteGlobalParameter{parameter});
+    } else if (stored != value->second->value_json) {
       steps_.emplace_back(PutGlobalParameter{{parameter, value->second->value_json}});
+    }
   }
 
   std::optional<CopyOf> InStandby(const Queue& wanted) const {
