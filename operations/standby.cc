@@ -16,8 +16,6 @@
 #include "broker/sites/earlier_returns.h"
 #include "broker/sites/site_host.h"
 #include "cluster/catalog/federation_name.h"
-#include "cluster/parameters/shovel.h"
-#include "cluster/parameters/upstream.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {
@@ -212,11 +210,6 @@ boost::json::array SetAsideToJson(const api::StandbyStatus& status) {
   return rows;
 }
 
-bool LacksLinkId(const broker::Topology& topology) {
-  return topology.FindGlobalParameter(cluster::kLinkIdParameter) == nullptr &&
-         !LinkDefinitionsOf(topology).empty();
-}
-
 }  // namespace
 
 broker::SiteStatus OwnSiteStatus(const Context& context) {
@@ -249,15 +242,6 @@ std::vector<broker::QueuePointer> AllQueuesOf(const Context& context) {
     vhost.ForEachQueue([&queues](const broker::QueuePointer& queue) { queues.push_back(queue); });
   });
   return queues;
-}
-
-std::vector<const cluster::Parameter*> LinkDefinitionsOf(const broker::Topology& topology) {
-  std::vector<const cluster::Parameter*> links;
-  topology.ForEachVhost([&links](const broker::VhostView& vhost) {
-    for (const auto component : {cluster::kShovelComponent, cluster::kUpstreamComponent})
-      vhost.ForEachParameter(component, [&links](const auto& each) { links.push_back(&each); });
-  });
-  return links;
 }
 
 std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
@@ -304,8 +288,9 @@ api::StandbyStatus GetStandby(const Context& context, const Report& report, bool
     status.set_runs_alone(site.runs_alone);
     status.set_switchover_failure(site.switchover_failure);
     status.set_kept_user(site.kept_user);
-    status.set_lacks_link_id(site.role == SiteRole::kStandby && own.cut &&
-                             LacksLinkId(*context.broker.topology()));
+    status.set_lacks_link_id(
+        site.role == SiteRole::kStandby && own.cut &&
+        context.broker.topology()->FindGlobalParameter(cluster::kLinkIdParameter) == nullptr);
   }
   MergeLinks(report, &status);  // The configured first role may have a problem, too.
   if (!own.incomplete.empty()) {

@@ -32,7 +32,6 @@ std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
     std::span<const replication::GroupId> groups, std::span<const broker::QueuePointer> queues,
     bool are_copies);
 std::vector<broker::QueuePointer> AllQueuesOf(const Context& context);
-std::vector<const cluster::Parameter*> LinkDefinitionsOf(const broker::Topology& topology);
 boost::json::object ToJson(const api::StandbyStatus& status);  // Without unknown values.
 
 // ---- standby_roles.cc. broker/sites/roles.h has the rules.

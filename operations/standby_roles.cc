@@ -20,6 +20,8 @@
 #include "cluster/catalog/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/link_control.h"
+#include "cluster/parameters/shovel.h"
+#include "cluster/parameters/upstream.h"
 #include "operations/preview.h"
 #include "operations/standby.h"
 #include "replication/transport/hello.h"
@@ -303,6 +305,15 @@ absl::StatusOr<api::StandbyStatus> BecomeActive(
   WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
   if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
   return absl::FailedPreconditionError("the other site has been promoted later than this one");
+}
+
+std::vector<const cluster::Parameter*> LinkDefinitionsOf(const broker::Topology& topology) {
+  std::vector<const cluster::Parameter*> links;
+  topology.ForEachVhost([&links](const broker::VhostView& vhost) {
+    for (const auto component : {cluster::kShovelComponent, cluster::kUpstreamComponent})
+      vhost.ForEachParameter(component, [&links](const auto& each) { links.push_back(&each); });
+  });
+  return links;
 }
 
 // Returns the changes after which no link of this standby touches what the active site's links use.

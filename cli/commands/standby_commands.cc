@@ -85,9 +85,10 @@ constexpr char kRiskOfIncomplete[] =
     "queues. Other queues can deliver messages again that were consumed before the cut.";
 
 constexpr char kRiskWithoutLinkId[] =
-    "the active site has an older version. After a promotion, links from streams and exchanges "
-    "would leave their backlog behind. Upgrade it, or run here: warrenctl set_global_parameter "
-    "internal_link_id '\"ID\"', with the internal_cluster_id of the active site.";
+    "the active site has an older version. If it has shovels or federation links from streams or "
+    "exchanges, a promotion leaves their backlog behind. Upgrade it. Unless the shovels are "
+    "static, you can instead run here: warrenctl set_global_parameter internal_link_id '\"ID\"', "
+    "with the internal_cluster_id of the active site.";
 
 void PrintIncomplete(const StandbyStatus& status, Output* output) {
   if (status.incomplete_queues().empty()) return;

@@ -83,8 +83,6 @@ class SuccessorTest(ShovelTest):
     def test_a_standby_warns_while_it_lacks_the_id(self):
         sites = self.enterContext(Sites())
         self.home, standby = sites.east.node, sites.west.node
-        self.shovel("amqp://", "amqp://")
-        sites.await_copy()
         self.assertNotIn("internal_link_id", standby.ctl("standby", "promote"))
         self.home.kill()
         standby.ctl("clear_global_parameter", "internal_link_id")  # As with an active site of an older version.
