@@ -107,7 +107,8 @@ std::string SetAsideText(const StandbyStatus& status) {
   std::string text;
   if (!status.set_aside().empty()) {
     text =
-        "This site has set copies aside, because the active site has lost messages. Use `warrenctl "
+        "This site has set copies aside, because the active site may have lost messages. Use "
+        "`warrenctl "
         "standby return ID` or `warrenctl standby discard ID`.\n";
   }
   if (status.peer_set_aside() > 0) {
