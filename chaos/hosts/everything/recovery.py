@@ -83,7 +83,8 @@ class Recovery:
                 self._history.may_double |= bool(force)
                 # That queue is always full, and a return stops at a full queue.
                 words = ("discard", copy["id"]) if copy["name"] == "prices" else ("return", copy["id"], *force)
-                self._history.purged.pop(copy["name"], None)  # The copy of a deleted queue has the deleted messages.
+                if copy["cause"] in ("lost", "missing"):  # Its queue may have been deleted on purpose.
+                    self._history.purged.pop(copy["name"], None)
                 self._operator.attempt(site[0], ("standby", *words))
             if copies:
                 return f"copies are set aside: {copies}"
