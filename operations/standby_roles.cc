@@ -143,17 +143,17 @@ absl::Status CheckSwitchover(const Context& context) {
       " Wait until it follows. If the active site is lost, use `warrenctl standby promote`"));
 }
 
-// Waits until the role is active, and returns the record. Returns it earlier if has_failed().
+// Waits until the site serves clients, and returns the record. Returns it earlier if has_failed().
 absl::StatusOr<Site> AwaitActive(const Context& context,
                                  absl::FunctionRef<bool(const Site&)> has_failed) {
   std::shared_ptr<const broker::Topology> topology;
   const auto has_ended = [&] {
     topology = context.broker.topology();
-    return topology->site().role == SiteRole::kActive || has_failed(topology->site());
+    return topology->site().ServesClients() || has_failed(topology->site());
   };
   if (!AwaitThat(context, context.time_left, has_ended))
     return absl::DeadlineExceededError("this site is not active yet");
-  if (topology->site().role == SiteRole::kActive) {
+  if (topology->site().ServesClients()) {
     AwaitThat(context, kPortsTimeout,
               [&context] { return context.host.WhyNotReady() == context.host.WhyNotOperable(); });
   }
@@ -303,7 +303,7 @@ absl::StatusOr<api::StandbyStatus> BecomeActive(
     return site.version > old.version && site.role == SiteRole::kReplaced;
   };
   WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
-  if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
+  if (site.ServesClients()) return StatusWith(context, prospect, cut);
   return absl::FailedPreconditionError("the other site has been promoted later than this one");
 }
 
@@ -456,22 +456,14 @@ absl::StatusOr<api::StandbyStatus> Promote(
 
 absl::StatusOr<api::StandbyStatus> SplitOff(const Context& context, Effect effect) {
   WARREN_RETURN_IF_ERROR(CheckSplitOff(context));
-  // An interrupted call may have done some of the steps.
-  const SiteRole role = SiteOf(context).role;
-  api::StandbyStatus status = GetStandby(context);
-  if (effect == Effect::kPreview)
-    return role == SiteRole::kActive ? status : PreviewPromotion(context);
-  if (role == SiteRole::kStandby) {
+  if (effect == Effect::kPreview) return PreviewPromotion(context);
+  if (SiteOf(context).role == SiteRole::kStandby) {  // Otherwise an earlier call has not waited.
     WARREN_RETURN_IF_ERROR(ChangeSite(
         context, effect, [](const Site& site) { return broker::BeginSplit(site, NewSecret()); }));
     WARREN_ASSIGN_OR_RETURN(cluster::Batch separation, SeparateLinks(context));
     WARREN_RETURN_IF_ERROR(context.broker.Submit(std::move(separation)));
   }
-  if (role != SiteRole::kActive) {
-    WARREN_ASSIGN_OR_RETURN(status, BecomeActive(context, /*splits=*/true, [](const auto&) {}));
-  }
-  WARREN_RETURN_IF_ERROR(EndPairing(context, effect));
-  return status;
+  return BecomeActive(context, /*splits=*/true, [](const auto&) {});
 }
 
 absl::Status Rejoin(const Context& context, uint64_t planned_epoch) {

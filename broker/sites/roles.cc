@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cluster/access/fingerprint.h"
 
 namespace warren::broker {
 namespace {
@@ -107,6 +108,11 @@ std::string WhyStrangers(const standby::Greeting& peer, const Site& site) {
 absl::StatusOr<Site> AllowStandby(Site site, Pairing pairing, uint64_t random) {
   if (!site.ServesClients()) return WrongRole(site, "run this command on the active site");
   WARREN_RETURN_IF_ERROR(Pair(std::move(pairing), random, &site));
+  if (site.secret_before_split == cluster::Fingerprint(site.secret)) {
+    return absl::FailedPreconditionError(
+        "this cluster was split off from a site with this secret, which could take it for its "
+        "successor and stop. Use another secret");
+  }
   site.role = SiteRole::kActive;
   site.epoch = std::max<uint64_t>(site.epoch, 1);
   site.peer_id = 0;
@@ -118,6 +124,7 @@ absl::StatusOr<Site> FollowActiveSite(Site site, Pairing pairing, uint64_t rando
   if (!is_new && site.role != SiteRole::kStandby && site.role != SiteRole::kReplaced)
     return WrongRole(site, "end its pairing with `warrenctl standby stop` first");
   WARREN_RETURN_IF_ERROR(Pair(std::move(pairing), random, &site));
+  if (site.secret_before_split == cluster::Fingerprint(site.secret)) site.secret_before_split = 0;
   if (is_new) {
     BecomeStandby(random, &site);
     site.epoch = site.peer_id = 0;
@@ -140,8 +147,7 @@ absl::StatusOr<Site> EndPairing(Site site) {
                      "end the pairing on the active site. To use this cluster on its own, then run "
                      "`warrenctl standby split` here");
   }
-  // The former active site may have the secret of this one's next pairing.
-  if (IsSplitting(site)) site.id = site.epoch = 0;
+  if (IsSplitting(site)) site.id = 0;
   ChangeRole(SiteRole::kAlone, &site);
   site.secret.clear();
   site.peer_addresses.clear();
@@ -151,6 +157,7 @@ absl::StatusOr<Site> EndPairing(Site site) {
 
 absl::StatusOr<Site> BeginSplit(Site site, std::string new_secret) {
   if (site.role != SiteRole::kStandby) return WrongRole(site, "only a standby can be split off");
+  if (!IsSplitting(site)) site.secret_before_split = cluster::Fingerprint(site.secret);
   site.secret = std::move(new_secret);
   site.peer_addresses.clear();
   ++site.generation;  // Ends the current flow.

@@ -85,13 +85,16 @@ TEST_F(SiteRolesTest, ASplitReplacesNeitherSite) {
   EXPECT_FALSE(IsSplitting(EndPairing(b_).value()));
 }
 
-TEST_F(SiteRolesTest, ASiteThatWasSplitOffIsAStrangerEvenWithTheOldSecret) {
-  b_ = BeginSplit(b_, std::string(kSiteSecretBytesMin, 'n')).value();
+TEST_F(SiteRolesTest, ASiteThatWasSplitOffTakesTheOldSecretOnlyToFollowAgain) {
+  for (const char attempt : {'1', '2'})
+    b_ = BeginSplit(b_, std::string(kSiteSecretBytesMin, attempt)).value();
   FailOver();
-  b_ = AllowStandby(EndPairing(b_).value(), AnyPairing(), 3).value();
-  EXPECT_THAT(Hear(b_, a_).refusal, HasSubstr("not the one that the active site knows"));
-  a_ = AllowStandby(a_, AnyPairing(), 4).value();
-  EXPECT_THAT(Hear(b_, a_).refusal, HasSubstr("both sites are active"));
+  b_ = EndPairing(b_).value();
+  EXPECT_FALSE(AllowStandby(b_, AnyPairing(), 3).ok());
+  EXPECT_TRUE(AllowStandby(b_, {std::string(kSiteSecretBytesMin, 'o'), {"host:1"}}, 3).ok());
+  b_ = FollowActiveSite(b_, AnyPairing(), 3).value();
+  FailOver();
+  EXPECT_TRUE(AllowStandby(b_, AnyPairing(), 3).ok());
 }
 
 TEST_F(SiteRolesTest, OldSiteKeepsItsQueuesUntilTheSwitchoverIsComplete) {

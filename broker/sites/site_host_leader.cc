@@ -188,9 +188,10 @@ void SiteHost::OnTakenOver(const TakingOver& work) {
   cluster::Batch batch;
   if (!work.done.empty()) batch.steps.emplace_back(cluster::MarkTakenOver{work.done});
   if (cluster::Site site = context_.site(); site.role == cluster::SiteRole::kTakingOver) {
-    ++site.version;
     site.role = cluster::SiteRole::kActive;
     RecordTakeOver(work, &site);
+    if (IsSplitting(site)) site = *EndPairing(std::move(site));
+    site.version = context_.site().version + 1;
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
     // The queues know the other site's producers, whose names contain its groups.
     batch.steps.emplace_back(cluster::PutGlobalParameter{

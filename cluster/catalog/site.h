@@ -93,6 +93,7 @@ struct Site {
   std::map<replication::GroupId, raft::Index> handed_over{};
   // The latest returns, oldest first. Only PutSetAside changes it.
   std::vector<ReturnedLog> returned{};
+  uint64_t secret_before_split = 0;  // Its Fingerprint(); 0 if this site was not split off.
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }

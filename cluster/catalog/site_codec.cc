@@ -64,6 +64,7 @@ void ToWire(const Site& from, wire::Site* to) {
   }
   to->set_source_catalog(from.source_catalog);
   to->set_taken_epoch(from.taken_epoch);
+  to->set_secret_before_split(from.secret_before_split);
   for (const auto& [group, index] : from.handed_over) {
     to->add_handed_over(group.value());
     to->add_handed_over(index.value());
@@ -126,7 +127,8 @@ Site WireReader::Read(const wire::Site& from) {
             .origin = from.origin(),
             .generation = from.generation(),
             .source_catalog = from.source_catalog(),
-            .taken_epoch = from.taken_epoch()};
+            .taken_epoch = from.taken_epoch(),
+            .secret_before_split = from.secret_before_split()};
   for (int i = 0; i + 1 < from.taken_size(); i += 2) {
     const bool has_more = site.taken_epoch != 0 && i / 2 < from.taken_histories_size();
     const wire::TakenHistories& more =

@@ -76,10 +76,10 @@ class Sites:
             stack.callback(self.east.close)
             stack.callback(self.west.close)
 
-    def pair(self, *options, seconds=TIMEOUT):
+    def pair(self, *options, seconds=TIMEOUT, secret_text=SECRET):
         """Returns when the standby follows. The `options` are for `standby follow`."""
         secret = self.active.node.folder / "site-secret"
-        secret.write_text(SECRET)
+        secret.write_text(secret_text)
         self.active.node.ctl("standby", "allow", *self.standby.addresses, "--secret-file", secret)
         self.standby.node.ctl("standby", "follow", *self.active.addresses, "--secret-file", secret, *options)
         self.await_copy(seconds)

@@ -5,7 +5,7 @@ import re
 import shlex
 
 from tests.harness import runner
-from tests.harness.sites import Sites
+from tests.harness.sites import SECRET, Sites
 from tests.harness.waiting import await_that
 from tests.links.clusters import one_node
 from tests.links.shovels import LAST, ShovelTest, numbers
@@ -260,6 +260,25 @@ class SplitTest(ShovelTest):
         clone.ctl("import_definitions", exported)
         self.assertEqual(paused(), {"d": True, "far": False})
 
+    def test_the_clone_has_a_pair_of_its_own_only_with_another_secret(self):
+        sites = self.enterContext(Sites())
+        clone = sites.east.node
+        self.queue(clone.client(), "q")
+        sites.await_copy()
+        sites.switchover()  # The clone keeps its queue as the copy, and does so again below.
+        sites.await_copy()
+        sites.west.node.ctl("standby", "stop")
+        clone.ctl("standby", "split")
+        clone.restart()
+        self.assertIn("Use another secret", clone.attempt("standby", "allow", *sites.west.addresses, "--secret", SECRET).stderr)
+        sites.exchange_roles()
+        sites.pair("--force", secret_text=SECRET + " of the clone")
+        sites.switchover()
+        self.publish(sites.west.node, "q", [b"later", LAST])
+        sites.await_copy()
+        sites.switchover()
+        self.assertEqual(self.bodies(clone, "q"), [b"later"])
+
     def test_static_shovels_wait_for_the_operator(self):
         sites = self.enterContext(Sites(settings=_static(src_queue="in")))
         for name in ("in", "out"):
@@ -271,7 +290,7 @@ class SplitTest(ShovelTest):
         self.await_status(state="paused")
         self.assertIn("internal_static_shovels_paused", clone.attempt("resume_shovel", "s").stderr)
         sites.exchange_roles()
-        sites.pair("--force")
+        sites.pair("--force", secret_text=SECRET + " of the clone")
         sites.switchover()  # To a standby of the clone.
         self.home = sites.east.node
         self.await_status(state="paused")
