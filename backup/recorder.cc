@@ -125,7 +125,7 @@ absl::Status Recorder::ChooseSeries(const std::string& cluster, bool has_histori
           "; use another target"));
     }
     if (cluster.starts_with(cluster::kSplitIdPrefix) &&
-        !last->cluster.starts_with(cluster.substr(0, cluster.find('/')))) {
+        !last->cluster.starts_with(cluster::kSplitIdPrefix)) {
       return absl::FailedPreconditionError(absl::StrCat(
           archive_.path(),
           " has the backups of another cluster, and this one was split off. Use "

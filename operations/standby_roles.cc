@@ -341,6 +341,11 @@ absl::Status CheckSplitOff(const Context& context) {
   const Site site = SiteOf(context);
   if (broker::IsSplitting(site)) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(broker::BeginSplit(site, "").status());
+  if (!OwnSiteStatus(context).set_aside.empty()) {
+    return absl::FailedPreconditionError(
+        "copies that were set aside may have messages that production has lost. First return them, "
+        "which needs the pairing, or discard them; `warrenctl standby status` lists them");
+  }
   if (context.broker.topology()->settings().protocol < replication::kProtocolEras)
     return absl::FailedPreconditionError("first upgrade all nodes of this cluster");
   if (AwaitThat(context, kDisconnectTimeout, [&] { return !GetStandby(context).has_peer_epoch(); }))

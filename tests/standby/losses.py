@@ -126,6 +126,8 @@ class SetAsideTest(PairTest):
             self.assertIn("aside", site.node.attempt("doctor").stdout)
         self.assertEqual(samples([west.node], "/metrics")["warren_standby_set_aside_copies"], [({}, 2)])
         self.assertIn("run the command there", east.node.ctl("standby", "return", "--all", code=69))
+        self.assertIn("only while it is paired", east.node.attempt("standby", "stop", "--dry-run").stderr)
+        self.assertIn("First return them", west.node.ctl("standby", "split", code=69))
 
         west.node.ctl("standby", "return", "returned", "--dry-run")
         west.node.ctl("standby", "return", "returned")
