@@ -142,7 +142,9 @@ def marks(operator):
 def import_definitions(operator):
     name = operator.unique()
     path = operator.installation.folder / f"{name}.json"
-    path.write_text(json.dumps({"queues": [{"name": name, "durable": True, "auto_delete": False, "arguments": {}}]}))
+    record = {"name": name, "durable": True, "auto_delete": False, "arguments": {}}
+    # The exchange shows the import even after the queue has left with its only node.
+    path.write_text(json.dumps({"queues": [record], "exchanges": [record | {"type": "direct"}]}))
     operator.define(name, "import_definitions", str(path))
 
 
