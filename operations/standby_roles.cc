@@ -344,7 +344,8 @@ absl::Status CheckSplitOff(const Context& context) {
   if (!OwnSiteStatus(context).set_aside.empty()) {
     return absl::FailedPreconditionError(
         "copies that were set aside may have messages that production has lost. First return them, "
-        "which needs the pairing, or discard them; `warrenctl standby status` lists them");
+        "or discard them; `warrenctl standby status` lists them. A return needs the pairing: after "
+        "`standby stop`, repeat `standby allow` there and `standby follow` here, without --force");
   }
   if (context.broker.topology()->settings().protocol < replication::kProtocolEras)
     return absl::FailedPreconditionError("first upgrade all nodes of this cluster");

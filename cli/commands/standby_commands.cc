@@ -283,12 +283,15 @@ absl::Status Follow(Call& call) {
 
 absl::Status StopPairing(Call& call) {
   StandbyStatus status;
-  WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::PreviewEndPairing, StandbyRequest(), &status));
+  // It asks all nodes. One that hangs must not keep the pairing from ending.
+  const absl::Status preview =
+      call.node().Ask(&Sites::PreviewEndPairing, StandbyRequest(), &status);
   if (status.peer_set_aside() > 0) {
     call.output().Warn(
         "the standby has set copies aside, and can return their messages only while it is paired");
   }
   if (IsDryRun(call)) {
+    WARREN_RETURN_IF_ERROR(preview);
     call.output().Remark("dry run: the pairing would end. No message would be removed");
     return absl::OkStatus();
   }
