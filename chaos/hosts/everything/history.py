@@ -42,7 +42,7 @@ class History(TimedLedger):
 
     def __init__(self):
         super().__init__()
-        self.arrived_at = {}  # Queue -> when a consumer last got a message for the first time.
+        self.arrived_at = {}  # Queue -> when a consumer last got a new message, or one that a failover repeats.
         self.problems = collections.defaultdict(list)  # Name of a check -> texts.
         self.excused = collections.Counter()  # Exception -> messages.
         self.claims = collections.Counter()  # Name of a status -> how often it has said that all is well.
@@ -68,10 +68,12 @@ class History(TimedLedger):
         return super().publish(stream)
 
     def receive(self, stream, number, now):
-        if is_first := super().receive(stream, number, now):
+        is_first = super().receive(stream, number, now)
+        if is_first or stream.queue in self.gone_back:  # After a failover, a link may move its backlog again.
             self.arrived_at[stream.queue] = time.time()
         # If a queue loses a message before its confirm, the node of the publisher stores it again. A standby has both.
-        elif stream.queue not in self.gone_back or 0 < self._confirmed_at[stream][number] < self.gone_back[stream.queue]:
+        if not is_first and (stream.queue not in self.gone_back
+                             or 0 < self._confirmed_at[stream][number] < self.gone_back[stream.queue]):
             self.doubled.append((stream.queue, stream.name(number)))
         return is_first
 
