@@ -114,9 +114,9 @@ class RulesTest(unittest.TestCase):
         stream = self.confirm("archive")
         for _ in range(2):
             self.history.receive(stream, 0, 1)
-        self.history.may_double = True
+        self.history.may_double = {"archive"}
         self.assertEqual(self.broken(), {})
-        self.history.may_double = False
+        self.history.may_double = {"invoices"}
         self.assertEqual(self.broken(), {"duplicated": 1})
 
     def test_a_purge_without_its_effect_is_a_false_status(self):

@@ -58,7 +58,7 @@ class History(TimedLedger):
         self.doubled = []  # (queue, name) of the messages that came again.
         self.has_lost_definitions = False
         self.purged = {}  # Queue -> when its last successful purge or deletion began.
-        self.may_double = False  # A command has announced that it may add messages twice.
+        self.may_double = set()  # A command has announced that it may add messages to these queues twice.
         for kind in ("unexpected", "disordered", "duplicated", "unflagged"):
             del self.counts[kind]
             self.examples[kind].clear()

@@ -105,9 +105,8 @@ def judge_messages(history, discarded_before, balance):
             f"{stream.name(number)} has outlasted a successful purge or deletion"
             for stream, number, _ in history.confirmed_since(history.round_began, began)
             if stream.queue == queue and stream.received_at[number] and queue not in history.gone_back][:1]
-    if not history.may_double:
-        history.problems["duplicated"] += [f"{name} was in its queue twice" for queue, name in history.doubled
-                                           if not FLOWS[queue].consumers]
+    history.problems["duplicated"] += [f"{name} was in its queue twice" for queue, name in history.doubled
+                                       if not FLOWS[queue].consumers and queue not in history.may_double]
 
 
 def judge_definitions(history, definitions):

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import json
 import random
+import re
 import subprocess
 import time
 
@@ -88,6 +89,7 @@ class Operator:
         if done is not None and "set_permissions can set them" in done.stderr:
             self.later(*flows.PERMISSIONS)
             self.attempt(node, flows.PERMISSIONS)
+        self.history.may_double.update(re.findall(r"cannot know which messages of queue '(.+?)'", done.stderr if done else ""))
         self.may_have_acted |= done is None or not any(text in done.stderr for text in _REFUSALS)
         return json.loads(done.stdout or "{}") if done is not None and done.returncode == 0 else None
 

@@ -50,7 +50,6 @@ class Recovery:
                 self._saved = self._saved or self._installation.folder / f"rejoin-{time.monotonic_ns()}"
                 report = self._operator.attempt(site[0], ("standby", "rejoin", self._saved))
                 self._operator.note(json.dumps(report))
-                self._history.may_double |= "doubted" in json.dumps(report)
         roles = [status.get("role", "unknown") for status in statuses.values()]
         return None if sorted(roles) == ["active", "standby"] else f"the sites have the roles {roles}: {list(statuses.values())}"
 
@@ -80,7 +79,8 @@ class Recovery:
             copies = status.get("set_aside")
             for copy in filter(lambda each: each["state"] != "comparing", copies or ()):
                 force = ["--force"] * (copy["state"] == "unknown")
-                self._history.may_double |= bool(force)
+                if force:
+                    self._history.may_double.add(copy["name"])
                 # That queue is always full, and a return stops at a full queue.
                 words = ("discard", copy["id"]) if copy["name"] == "prices" else ("return", copy["id"], *force)
                 if copy["cause"] in ("lost", "missing"):  # Its queue may have been deleted on purpose.
