@@ -98,6 +98,11 @@ class DisasterRecoveryTest(unittest.TestCase):
         new = self.enterContext(Node("new"))
         self.follow("Restore into a new cluster", new)
         self.assertEqual(bodies_of(new.client().take_all("mail")), [b"first"])
+        publish(sites.active, "orders", [b"for staging too"])
+        sites.pair()
+        self.follow("Split off a standby")
+        sites.standby.await_clients()
+        self.assertEqual(bodies_of(take(sites.standby, "orders")), [b"for staging too"])
         self.assertEqual([block.where for block in self.blocks if not block.has_run], [])
 
     def test_the_charts_job_keeps_the_newest_backups_and_skips_a_standby(self):
