@@ -176,8 +176,9 @@ absl::Status Recorder::AdoptFiles() {
     for (const base::Bytes& frame : file.frames) {
       if (frame.empty()) continue;
       WARREN_ASSIGN_OR_RETURN(const standby::Message message, DecodeFrame(frame.view()), path);
-      if (const auto* const batch = std::get_if<standby::Batch>(&message))
-        WARREN_RETURN_IF_ERROR(Note(*batch), path);
+      const auto* const batch = std::get_if<standby::Batch>(&message);
+      if (batch == nullptr) continue;
+      if (const absl::Status noted = Note(*batch); !noted.ok()) return base::Annotate(noted, path);
     }
     ++manifest_.files;
     manifest_.checksum = file.checksum;
@@ -237,7 +238,8 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
       is_complete_ = false;
       complete_cut_ = {};
       manifest_.is_incomplete = true;
-      WARREN_RETURN_IF_ERROR(archive_.WriteManifest(manifest_, Store::IfExists::kReplace));
+      absl::Status written = archive_.WriteManifest(manifest_, Store::IfExists::kReplace);
+      if (!written.ok()) return written;
     }
     WARREN_RETURN_IF_ERROR(Maintain());
   }
