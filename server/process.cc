@@ -23,8 +23,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 
-// What gRPC calls instead of poll(). Declared in src/core/lib/iomgr/ev_posix.h, which is not
-// installed.
+// gRPC calls this function instead of poll(). The variable is declared in
+// src/core/lib/iomgr/ev_posix.h, which is not installed.
 extern int (*grpc_poll_function)(pollfd*, nfds_t, int);
 
 namespace warren::server {

@@ -122,7 +122,7 @@ std::vector<links::LinkSpec> Shovels::List(
     shovel.keys.is_paused |= are_paused;
     AddLinks(shovel, are_paused ? "paused" : "", &specs);
     if (!shovel.has_inherited_id || !FamilyOf(shovel)) continue;
-    // The other site has moved on since this node's position of an earlier epoch.
+    // This node's position from an earlier epoch is stale, because the other site ran the shovel.
     for (links::LinkSpec& spec : std::span(specs).last(shovel.keys.workers))
       spec.period = absl::StrCat("\n", topology->site().epoch);
   }

@@ -45,7 +45,7 @@ absl::StatusOr<cluster::Site> StartOver(cluster::Site site, uint64_t random);
 absl::StatusOr<cluster::Site> EndPairing(cluster::Site site);
 // Makes a standby forget the active site, which must never learn of the promotion that follows.
 absl::StatusOr<cluster::Site> BeginSplit(cluster::Site site, std::string new_secret);
-// From BeginSplit() until the take-over ends the pairing, or until the site follows again.
+// Returns true from BeginSplit() until the take-over ends the pairing, or the site follows again.
 bool IsSplitting(const cluster::Site& site);
 
 // For the standby. It succeeds when the role is kActive; it has failed when the role is kStandby

@@ -283,7 +283,7 @@ absl::Status Follow(Call& call) {
 
 absl::Status StopPairing(Call& call) {
   StandbyStatus status;
-  // It asks all nodes. One that hangs must not keep the pairing from ending.
+  // The preview asks all nodes. A node that hangs must not keep the pairing from ending.
   const absl::Status preview =
       call.node().Ask(&Sites::PreviewEndPairing, StandbyRequest(), &status);
   if (status.peer_set_aside() > 0) {

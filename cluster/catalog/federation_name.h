@@ -11,9 +11,9 @@ namespace warren::cluster {
 inline constexpr char kFederationNameParameter[] = "internal_federation_name";
 // The same for the cluster's id, which names the queues of shovels and the positions in streams.
 inline constexpr char kLinkIdParameter[] = "internal_link_id";
-// How the JSON of that id begins in a cluster that was split off.
+// In a cluster that was split off, the JSON of kLinkIdParameter begins with this text.
 inline constexpr char kSplitIdPrefix[] = "\"split-";
-// While it exists, static shovels do not run. A split sets it, and a restore leaves it out.
+// This global parameter pauses all static shovels. A split sets it, and a restore leaves it out.
 inline constexpr char kStaticShovelsPausedParameter[] = "internal_static_shovels_paused";
 // See federation::FormerNames. A standby gets it, but a restore leaves it out.
 inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";
