@@ -1,9 +1,9 @@
-# One library per folder, one way to declare each kind of target (cmake/WarrenTargets.cmake).
+# One library per folder, one way to declare each kind of target (tools/cmake/WarrenTargets.cmake).
 # People use ./dev; CMake by hand: cmake --preset dev && cmake --build --preset dev.
 cmake_minimum_required(VERSION 3.25)
 project(warren VERSION 0.1.0 DESCRIPTION "A clustered message broker" LANGUAGES CXX)
 
-list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
+list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/tools/cmake")
 include(WarrenCompiler)
 include(WarrenPlantedBugs)
 include(WarrenTargets)
@@ -32,10 +32,10 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 enable_testing()
 
 option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too" ${WARREN_PLANTED_BUGS})
-warren_add_folders(base net proto raft queue amqp amqp10 stream replication standby cluster broker auth protocols
-                   links federation shovel operations management ui server backup cli tests)
+warren_add_folders(base net proto raft queue amqp formats replication standby cluster broker auth protocols
+                   links federation shovel operations management management/ui server cli/backup cli tests)
 if(WARREN_TOOLS)
-  warren_add_folders(chaos bench examples tools)
+  warren_add_folders(chaos bench replication/examples tools)
 else()
   warren_add_folders(chaos/hosts)  # Two libraries of it are for the package warren-chaos, and for nodes with sanitizers.
 endif()

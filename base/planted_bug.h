@@ -11,7 +11,7 @@ inline constexpr bool kHasPlantedBugs = true;
 inline constexpr bool kHasPlantedBugs = false;
 #endif
 
-// A symbol for each planted bug that a program contains; cmake/planted_bugs.sh lists them.
+// A symbol for each planted bug that a program contains; tools/cmake/planted_bugs.sh lists them.
 template <auto kBug>
 struct PlantedBugMark {
   [[gnu::used]] static inline const char mark = 0;  // NOLINT(readability-identifier-naming)

@@ -13,10 +13,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 
-#include "backup/verify.h"
 #include "base/clock.h"
 #include "base/notification.h"
 #include "base/status_macros.h"
+#include "cli/backup/verify.h"
 #include "proto/backup_admin.grpc.pb.h"
 
 namespace warren::cli {

@@ -3,8 +3,8 @@
 
 #include "absl/status/status.h"
 
-#include "backup/flow_reader.h"
-#include "backup/recorder.h"
+#include "cli/backup/flow_reader.h"
+#include "cli/backup/recorder.h"
 #include "cli/node.h"
 #include "proto/backup_admin.pb.h"
 

@@ -18,7 +18,8 @@ struct StaticFile {
   bool is_hashed = false;  // The name changes with the content, so browsers may keep the file.
 };
 
-// Returns all files; none if the build had no Node.js. Defined by the library warren::ui in ui/.
+// Returns all files; none if the build had no Node.js. Defined by the library warren::ui in
+// management/ui/.
 std::span<const StaticFile> UiFiles();
 
 // Returns the program rabbitmqadmin, which clients can download at /cli/rabbitmqadmin.

@@ -28,6 +28,7 @@
 #include "cluster/catalog/codec.h"
 #include "cluster/catalog/limits.h"
 #include "cluster/catalog/unfinished_restore.h"
+#include "formats/stream/chunk.h"
 #include "operations/batch_publisher.h"
 #include "operations/holding_queues.h"
 #include "operations/queue_requests.h"
@@ -36,7 +37,6 @@
 #include "queue/queue_image.h"
 #include "replication/protocol/versions.h"
 #include "standby/formats.h"
-#include "stream/chunk.h"
 
 namespace warren::operations {
 namespace {

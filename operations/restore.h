@@ -1,4 +1,4 @@
-// The node's part of `warrenctl restore`; see backup/README.md.
+// The node's part of `warrenctl restore`; see cli/backup/README.md.
 #pragma once
 
 #include "absl/status/statusor.h"

@@ -10,9 +10,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
-#include "amqp10/conversion/to_amqp091.h"
 #include "broker/broker.h"
 #include "broker/ports/stream_handle.h"
+#include "formats/amqp10/conversion/to_amqp091.h"
 
 namespace warren::operations {
 

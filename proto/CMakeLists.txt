@@ -57,5 +57,5 @@ warren_compile_with(warren_reports_proto O1 FALSE)
 target_link_libraries(warren_reports_proto PUBLIC warren::admin_proto warren::message_admin_proto)
 add_library(warren::reports_proto ALIAS warren_reports_proto)
 
-# Needed by clang-tidy and by cmake/precompiled/admin.h.
+# Needed by clang-tidy and by tools/cmake/precompiled/admin.h.
 add_custom_target(proto_generated DEPENDS ${generated} ${generated_services} ${generated_reports})

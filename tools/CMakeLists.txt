@@ -10,6 +10,6 @@ if(NOT WARREN_FUZZ)
   add_test(NAME dev.door COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/dev/dev_test.sh")
   add_test(NAME dev.check COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/dev/check_test.sh")
   add_test(NAME cmake.census
-    COMMAND "${PROJECT_SOURCE_DIR}/cmake/census_test.sh" "${PROJECT_SOURCE_DIR}" "${CMAKE_COMMAND}")
+    COMMAND "${PROJECT_SOURCE_DIR}/tools/cmake/census_test.sh" "${PROJECT_SOURCE_DIR}" "${CMAKE_COMMAND}")
   set_tests_properties(lint.rules lint.tidy lint.headers dev.door dev.check cmake.census PROPERTIES TIMEOUT 120 LABELS tools)
 endif()

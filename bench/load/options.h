@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "stream/offset_spec.h"
+#include "formats/stream/offset_spec.h"
 
 namespace warren::load {
 

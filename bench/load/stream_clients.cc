@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "amqp/wire.h"
-#include "amqp10/sections.h"
-#include "amqp10/writer.h"
-#include "stream/chunk.h"
+#include "formats/amqp10/sections.h"
+#include "formats/amqp10/writer.h"
+#include "formats/stream/chunk.h"
 
 namespace warren::load {
 namespace {

@@ -15,8 +15,8 @@
 #include "base/identity.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/ports/stream_status.h"
-#include "stream/chunk.h"
-#include "stream/offset_spec.h"
+#include "formats/stream/chunk.h"
+#include "formats/stream/offset_spec.h"
 
 namespace warren::broker {
 

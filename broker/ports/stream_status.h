@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "formats/stream/types.h"
 #include "replication/protocol/types.h"
-#include "stream/types.h"
 
 namespace warren::broker {
 

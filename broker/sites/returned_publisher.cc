@@ -7,8 +7,8 @@
 #include "base/status_macros.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
+#include "formats/stream/chunk.h"
 #include "queue/command_codec.h"
-#include "stream/chunk.h"
 
 namespace warren::broker {
 namespace {

@@ -11,14 +11,14 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 
-#include "amqp10/conversion/from_amqp091.h"
-#include "amqp10/conversion/to_amqp091.h"
 #include "broker/ports/lifetime.h"
 #include "broker/ports/loss_sink.h"
 #include "broker/ports/planted_bug.h"
 #include "broker/publishing/vhost_turns.h"
 #include "broker/queues/shard_handle.h"
 #include "broker/streams/formats.h"
+#include "formats/amqp10/conversion/from_amqp091.h"
+#include "formats/amqp10/conversion/to_amqp091.h"
 
 namespace warren::broker::streams {
 

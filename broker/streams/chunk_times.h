@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "stream/types.h"
+#include "formats/stream/types.h"
 
 namespace warren::broker::streams {
 

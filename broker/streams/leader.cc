@@ -8,7 +8,7 @@
 
 #include "base/crc32c.h"
 #include "base/planted_bug.h"
-#include "stream/chunk_builder.h"
+#include "formats/stream/chunk_builder.h"
 
 namespace warren::broker::streams {
 namespace {

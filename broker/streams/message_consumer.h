@@ -10,7 +10,7 @@
 #include "base/interval_set.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/streams/subscriptions.h"
-#include "stream/chunk.h"
+#include "formats/stream/chunk.h"
 
 namespace warren::broker::streams {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
-#include "stream/filter.h"
+#include "formats/stream/filter.h"
 
 namespace warren::broker::streams {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "amqp10/conversion/names.h"
 #include "broker/messages/message.h"
+#include "formats/amqp10/conversion/names.h"
 
 namespace warren::broker::streams {
 namespace {

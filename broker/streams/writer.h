@@ -11,7 +11,7 @@
 #include "broker/queues/publish_runs.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/streams/caller.h"
-#include "stream/chunk_builder.h"
+#include "formats/stream/chunk_builder.h"
 
 namespace warren::broker::streams {
 

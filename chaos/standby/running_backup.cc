@@ -7,12 +7,12 @@
 #include <utility>
 #include <variant>
 
-#include "backup/memory_store.h"
-#include "backup/replay.h"
 #include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/depot_watch.h"
+#include "cli/backup/memory_store.h"
+#include "cli/backup/replay.h"
 #include "fmt/format.h"
 
 namespace warren::standby_sim {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/recorder.h"
 #include "chaos/standby/deposit_book.h"
 #include "chaos/standby/wan.h"
+#include "cli/backup/recorder.h"
 
 namespace warren::standby_sim {
 

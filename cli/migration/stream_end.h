@@ -22,7 +22,7 @@ struct StreamEntry {
   uint64_t offset = 0;
   uint64_t end = 0;       // The offset after its messages. Copies have it as their publishing id.
   int64_t time_ms = 0;    // Of its chunk.
-  std::string encoded{};  // See stream/entry.h.
+  std::string encoded{};  // See formats/stream/entry.h.
 };
 using StreamEntries = std::vector<StreamEntry>;
 using StoredOffsets = std::map<std::string, uint64_t>;

@@ -3,9 +3,9 @@
 
 #include "base/status_macros.h"
 #include "cli/migration/stream_end.h"
+#include "formats/stream/chunk.h"
 #include "proto/admin.grpc.pb.h"
 #include "proto/message_admin.grpc.pb.h"
-#include "stream/chunk.h"
 
 namespace warren::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/config_keys.h"
+#include "formats/stream/filter.h"
+#include "formats/stream/max_age.h"
 #include "queue/config.h"
-#include "stream/filter.h"
-#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "cluster/catalog/config_keys.h"
 #include "cluster/catalog/queue_type_change.h"
+#include "formats/stream/filter.h"
+#include "formats/stream/max_age.h"
 #include "replication/protocol/versions.h"
-#include "stream/filter.h"
-#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {

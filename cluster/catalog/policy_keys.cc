@@ -13,9 +13,9 @@
 #include "absl/strings/str_join.h"
 
 #include "cluster/catalog/pattern.h"
+#include "formats/stream/filter.h"
+#include "formats/stream/max_age.h"
 #include "replication/protocol/versions.h"
-#include "stream/filter.h"
-#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {

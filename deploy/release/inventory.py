@@ -5,7 +5,7 @@ import pathlib
 import re
 import urllib.parse
 
-_UI = pathlib.Path(__file__).resolve().parents[2] / "ui"
+_UI = pathlib.Path(__file__).resolve().parents[2] / "management/ui"
 
 
 def _debian_component(root, package):

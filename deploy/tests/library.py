@@ -17,7 +17,8 @@ def test(options):
     try:
         run("dpkg-deb", "--extract", next(options.packages.glob("libwarren-dev_*.deb")), folder)
         for example in ("embed", "key_value"):
-            run(sys.executable, "-m", f"examples.tests.{example}", "--prefix", f"{folder}/usr", cwd=_ROOT)
+            run(sys.executable, "-m", f"replication.examples.tests.{example}", "--prefix", f"{folder}/usr",
+                cwd=_ROOT)
     finally:
         shutil.rmtree(folder)
     return {}

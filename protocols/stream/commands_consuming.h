@@ -5,10 +5,10 @@
 #include <optional>
 #include <string_view>
 
+#include "formats/stream/chunk.h"
+#include "formats/stream/offset_spec.h"
+#include "formats/stream/types.h"
 #include "protocols/stream/types.h"
-#include "stream/chunk.h"
-#include "stream/offset_spec.h"
-#include "stream/types.h"
 
 namespace warren::broker::stream_protocol {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "formats/stream/entry.h"
+#include "formats/stream/types.h"
 #include "protocols/stream/types.h"
-#include "stream/entry.h"
-#include "stream/types.h"
 
 namespace warren::broker::stream_protocol {
 

@@ -1,6 +1,6 @@
 #include "protocols/stream/field_reader.h"
 
-#include "stream/chunk.h"
+#include "formats/stream/chunk.h"
 
 namespace warren::broker::stream_protocol {
 

@@ -2,7 +2,7 @@
 
 #include <variant>
 
-#include "stream/chunk.h"
+#include "formats/stream/chunk.h"
 
 namespace warren::broker::stream_protocol {
 

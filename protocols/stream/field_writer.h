@@ -12,10 +12,10 @@
 
 #include "amqp/wire.h"
 #include "base/ordinal.h"
+#include "formats/stream/entry.h"
+#include "formats/stream/offset_spec.h"
 #include "protocols/stream/commands_consuming.h"
 #include "protocols/stream/types.h"
-#include "stream/entry.h"
-#include "stream/offset_spec.h"
 
 namespace warren::broker::stream_protocol {
 

@@ -2,9 +2,9 @@
 
 #include <optional>
 
-#include "amqp10/sections.h"
 #include "broker/access/user_names.h"
-#include "stream/chunk.h"
+#include "formats/amqp10/sections.h"
+#include "formats/stream/chunk.h"
 
 namespace warren::broker::stream_protocol {
 

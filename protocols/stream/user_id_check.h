@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "broker/access/principal.h"
+#include "formats/stream/entry.h"
 #include "protocols/stream/connection.h"
-#include "stream/entry.h"
 
 namespace warren::broker::stream_protocol {
 

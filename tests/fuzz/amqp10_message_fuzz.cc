@@ -7,12 +7,12 @@
 #include <string_view>
 
 #include "amqp/properties.h"
-#include "amqp10/conversion/from_amqp091.h"
-#include "amqp10/conversion/to_amqp091.h"
-#include "amqp10/sections.h"
-#include "amqp10/value.h"
-#include "amqp10/writer.h"
 #include "base/check.h"
+#include "formats/amqp10/conversion/from_amqp091.h"
+#include "formats/amqp10/conversion/to_amqp091.h"
+#include "formats/amqp10/sections.h"
+#include "formats/amqp10/value.h"
+#include "formats/amqp10/writer.h"
 
 namespace warren::amqp10 {
 namespace {

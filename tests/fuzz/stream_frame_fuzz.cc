@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "base/check.h"
+#include "formats/stream/chunk.h"
+#include "formats/stream/chunk_builder.h"
 #include "protocols/stream/codec.h"
-#include "stream/chunk.h"
-#include "stream/chunk_builder.h"
 
 namespace warren::broker::stream_protocol {
 namespace {

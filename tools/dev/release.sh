@@ -30,7 +30,7 @@ architecture_of() {
   for name in warrend warrenctl warren-inspect warren-{wall-clock,disk-faults}.so; do
     [[ -f $folder/$name ]] || fail "$folder has no $name" "To build all programs of a release: ./dev package"
   done
-  if ! "$root/cmake/planted_bugs.sh" none "$folder/warrend" &>/dev/null; then
+  if ! "$root/tools/cmake/planted_bugs.sh" none "$folder/warrend" &>/dev/null; then
     say "WARNING: $folder is a build for developers, with planted bugs. Do not publish this release."
   fi
   case $(LC_ALL=C readelf --file-header "$folder/warrend") in

@@ -28,15 +28,15 @@ ui_packages() {
   if ! command -v node >/dev/null || ! command -v npm >/dev/null; then missing+=(nodejs npm); fi
   if [[ ${1:-} == chromium && -z ${CHROMIUM:-} ]] && ! command -v chromium >/dev/null; then missing+=(chromium); fi
   if ((${#missing[@]} > 0)); then install_packages "${missing[@]}"; fi
-  if ! quietly npm-ui sh "$root/ui/tools/packages.sh" all; then
+  if ! quietly npm-ui sh "$root/management/ui/tools/packages.sh" all; then
     fail "npm could not install the packages of the web UI; the lines above say why"
   fi
 }
 
-# run_ui SCRIPT ARGUMENTS...: runs a script of ui/test with the programs of the preset.
+# run_ui SCRIPT ARGUMENTS...: runs a script of management/ui/test with the programs of the preset.
 run_ui() {
   build "$preset" warrend warrenctl
-  (cd "$root" && node "ui/test/$1" "$root/build/$preset/bin/warrend" "${@:2}")
+  (cd "$root" && node "management/ui/test/$1" "$root/build/$preset/bin/warrend" "${@:2}")
 }
 
 command_ui() {
@@ -52,7 +52,7 @@ command_ui() {
         fi
       fi
       ui_packages chromium
-      (cd "$root/ui" && npm run --silent check) || fail "the web UI's sources have the faults above"
+      (cd "$root/management/ui" && npm run --silent check) || fail "the web UI's sources have the faults above"
       run_ui run.mjs "$@"
       ;;
     shots)
@@ -66,11 +66,11 @@ command_ui() {
       ;;
     dev)
       ui_packages
-      exec node "$root/ui/tools/serve.mjs" "$@"
+      exec node "$root/management/ui/tools/serve.mjs" "$@"
       ;;
     format)
       ui_packages
-      cd "$root/ui" && exec npm run --silent format
+      cd "$root/management/ui" && exec npm run --silent format
       ;;
     help | -h | --help) ui_help ;;
     *) fail "there is no 'ui $what'" "./dev ui help" ;;

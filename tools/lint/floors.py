@@ -3,10 +3,10 @@
 A folder or file belongs to the longest entry that is a prefix of its path.
 """
 
-_LOGIC = ["base", "raft", "queue", "amqp", "amqp10", "stream"]
+_LOGIC = ["base", "raft", "queue", "amqp", "formats/amqp10", "formats/stream"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "standby", "cluster"]
 _LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
-_ALL = _LINKED + ["protocols", "operations", "management", "server", "backup", "cli"]
+_ALL = _LINKED + ["protocols", "operations", "management", "server", "cli/backup", "cli"]
 
 # Folder -> the other folders whose headers it may include. The lowest layer is first.
 MAY_INCLUDE = {
@@ -16,8 +16,8 @@ MAY_INCLUDE = {
     "raft": ["base"],
     "queue": ["base"],
     "amqp": ["base"],
-    "amqp10": ["base", "amqp"],
-    "stream": ["base", "amqp"],
+    "formats/amqp10": ["base", "amqp"],
+    "formats/stream": ["base", "amqp"],
     "replication/log": ["base", "raft"],
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
     "standby": ["base", "raft", "queue", "replication"],
@@ -31,13 +31,13 @@ MAY_INCLUDE = {
     "operations": _LINKED,
     "management": _LINKED + ["operations"],
     "server": _LINKED + ["protocols", "operations", "management"],
-    "backup": _NODE + ["broker"],
-    "cli": ["base", "proto", "amqp", "net", "cluster", "backup", "stream", "protocols"],
+    "cli/backup": _NODE + ["broker"],
+    "cli": ["base", "proto", "amqp", "net", "cluster", "cli/backup", "formats/stream", "protocols"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],
-    "cmake": _ALL,
-    "examples": _LOGIC + ["replication", "replication/log"],
+    "tools/cmake": _ALL,
+    "replication/examples": _LOGIC + ["replication", "replication/log"],
 }
 
 _NO_PROTOCOL = (["protocols", "amqp/methods.h", "amqp/frame.h"], "use the classes of broker/clients/")
@@ -78,7 +78,7 @@ CYCLES_LEFT = [
 ]
 
 # Folders without code of the broker. The rule `planted` does not apply to them.
-TOOLS = ["bench", "chaos", "examples", "tests"]
+TOOLS = ["bench", "chaos", "replication/examples", "tests"]
 
 # The tests of every folder may include headers from this folder.
 TEST_SUPPORT = "tests/support"
@@ -90,8 +90,8 @@ TEST_CLIENTS = "protocols/amqp091/testing"
 PURE = [
     "raft",
     "queue",
-    "amqp10",
-    "stream",
+    "formats/amqp10",
+    "formats/stream",
     "replication/liveness",
     "replication/protocol",
     "replication/session",

@@ -13,7 +13,7 @@
 #include "broker/ports/lifetime.h"
 #include "broker/ports/stream_handle.h"
 #include "broker/testing/in_memory_broker.h"
-#include "stream/chunk_builder.h"
+#include "formats/stream/chunk_builder.h"
 
 namespace warren::broker::stream_protocol {
 

@@ -1,0 +1,270 @@
+#include "formats/amqp10/conversion/from_amqp091.h"
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/numbers.h"
+
+#include "amqp/wire.h"
+#include "base/percent_encoding.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "formats/amqp10/conversion/names.h"
+#include "formats/amqp10/sections.h"
+
+namespace warren::amqp10 {
+namespace {
+
+static_assert(amqp::kTableDepthMax <= kDepthMax, "Decoder must accept all converted headers");
+
+// Longer strings become binaries without being checked, as in RabbitMQ.
+constexpr size_t kCheckedTextBytesMax = 4096;
+
+bool IsText(std::string_view bytes) {
+  return bytes.size() <= kCheckedTextBytesMax && bytes.find('\0') == std::string_view::npos &&
+         base::IsUtf8(bytes);
+}
+
+void WriteStringOrBinary(std::string_view bytes, Writer* writer) {
+  IsText(bytes) ? writer->String(bytes) : writer->Binary(bytes);
+}
+
+// Returns nullopt if the milliseconds do not fit, as when a publisher has sent nanoseconds.
+std::optional<int64_t> MillisecondsOf(uint64_t seconds) {
+  const auto value = static_cast<int64_t>(seconds);
+  if (value > INT64_MAX / 1000 || value < INT64_MIN / 1000) return std::nullopt;
+  return value * 1000;
+}
+
+void WriteDecimalText(uint8_t scale, uint32_t unscaled, Writer* writer) {
+  std::array<char, 2 + UINT8_MAX> text = {};  // At most "0." and `scale` digits.
+  size_t begin = text.size();
+  for (int digits = 0; digits <= scale || unscaled != 0; ++digits, unscaled /= 10) {
+    if (digits == scale && digits != 0) text[--begin] = '.';
+    text[--begin] = static_cast<char>('0' + unscaled % 10);
+  }
+  writer->String(std::string_view(text.data() + begin, text.size() - begin));
+}
+
+void WriteFieldValue(char tag, std::string_view raw, Writer* writer);
+
+void WriteArrayAsList(std::string_view values, Writer* writer) {
+  const Writer::Open list = writer->BeginList();
+  while (!values.empty()) {
+    const size_t size = amqp::ValueSize(values[0], values.substr(1));
+    WriteFieldValue(values[0], values.substr(1, size), writer);
+    values.remove_prefix(1 + size);
+  }
+  writer->End(list);
+}
+
+void WriteTableAsMap(std::string_view fields, Writer* writer) {
+  const Writer::Open map = writer->BeginMap();
+  amqp::TableView(fields).ForEach([writer](std::string_view name, char tag, std::string_view raw) {
+    if (!base::IsUtf8(name)) return true;
+    writer->Symbol(name);
+    WriteFieldValue(tag, raw, writer);
+    return true;
+  });
+  writer->End(map);
+}
+
+// Requires: the value is part of a valid table.
+void WriteFieldValue(char tag, std::string_view raw, Writer* writer) {
+  amqp::WireReader reader(raw);
+  switch (tag) {
+    case 't':
+      return writer->Bool(reader.Octet() != 0);
+    case 'b':
+      return writer->Byte(static_cast<int8_t>(reader.Octet()));
+    case 'B':
+      return writer->Ubyte(reader.Octet());
+    case 's':
+      return writer->Short(static_cast<int16_t>(reader.Short()));
+    case 'u':
+      return writer->Ushort(reader.Short());
+    case 'I':
+      return writer->Int(static_cast<int32_t>(reader.Long()));
+    case 'i':
+      return writer->Uint(reader.Long());
+    case 'l':
+    case 'L':
+      return writer->Long(static_cast<int64_t>(reader.LongLong()));
+    case 'f':
+      return writer->Float(std::bit_cast<float>(reader.Long()));
+    case 'd':
+      return writer->Double(std::bit_cast<double>(reader.LongLong()));
+    case 'D': {
+      const uint8_t scale = reader.Octet();
+      return WriteDecimalText(scale, reader.Long(), writer);
+    }
+    case 'T': {
+      const uint64_t seconds = reader.LongLong();
+      const std::optional<int64_t> ms = MillisecondsOf(seconds);
+      return ms ? writer->Timestamp(*ms) : writer->Ulong(seconds);
+    }
+    case 'S':
+      return WriteStringOrBinary(reader.LongString(), writer);
+    case 'x':
+      return writer->Binary(reader.LongString());
+    case 'A':
+      return WriteArrayAsList(reader.LongString(), writer);
+    case 'F':
+      return WriteTableAsMap(reader.LongString(), writer);
+    default:
+      return writer->Null();
+  }
+}
+
+void WriteHeaderSection(const amqp::PropertiesView& properties, Writer* writer) {
+  DescribeSection(Section::kHeader, writer);
+  const Writer::Open list = writer->BeginList();
+  writer->Bool(properties.delivery_mode() == amqp::kPersistent);
+  const std::optional<uint8_t> priority = properties.priority();
+  priority ? writer->Ubyte(*priority) : writer->Null();
+  const std::optional<std::string_view> expiration = properties.expiration();
+  uint32_t ttl = 0;
+  if (expiration && absl::SimpleAtoi(base::Text(*expiration), &ttl)) writer->Uint(ttl);
+  writer->EndFields(list);
+}
+
+void WriteId(std::optional<std::string_view> id, Writer* writer) {
+  if (!id) return writer->Null();
+  const std::optional<Uuid> uuid = ParseUuidUrn(*id);
+  if (!uuid) return WriteStringOrBinary(*id, writer);
+  writer->Opaque(Type::kUuid, std::string_view(uuid->data(), uuid->size()));
+}
+
+bool HasFieldOfPropertiesSection(const amqp::PropertiesView& properties) {
+  using amqp::Property;
+  for (const Property property :
+       {Property::kMessageId, Property::kUserId, Property::kReplyTo, Property::kCorrelationId,
+        Property::kContentType, Property::kContentEncoding, Property::kTimestamp,
+        Property::kAppId}) {
+    if (properties.Has(property)) return true;
+  }
+  return false;
+}
+
+// Refuses all other sections, because a publisher could forge a user id with them.
+bool HasOnlyBodySections(const base::BytesChain& body) {
+  const base::Bytes bytes = body.Flatten();
+  Sections sections;
+  return !bytes.empty() && Sections::Parse(bytes.view(), &sections) == SectionsFault::kNone &&
+         sections.body.size() == bytes.size();
+}
+
+}  // namespace
+
+std::string_view FromAmqp091::Convert(std::string_view exchange, std::string_view routing_key,
+                                      const amqp::PropertiesView& properties,
+                                      const base::BytesChain& body) {
+  out_.clear();
+  Writer writer(&out_);
+  CollectFields(properties);
+  const std::optional<std::string_view> type = properties.Text(amqp::Property::kType);
+  const bool is_body_encoded = type == kEncodedBodyType && HasOnlyBodySections(body);
+
+  WriteHeaderSection(properties, &writer);
+
+  DescribeSection(Section::kMessageAnnotations, &writer);
+  const Writer::Open annotations = writer.BeginMap();
+  writer.Symbol(kExchangeAnnotation);
+  WriteStringOrBinary(exchange, &writer);
+  writer.Symbol(kRoutingKeyAnnotation);
+  WriteStringOrBinary(routing_key, &writer);
+  if (type && !is_body_encoded) {
+    writer.Symbol(kTypeAnnotation);
+    WriteStringOrBinary(*type, &writer);
+  }
+  WriteAnnotationFields(&writer);
+  writer.End(annotations);
+
+  if (HasFieldOfPropertiesSection(properties)) WriteProperties(properties, &writer);
+  WriteApplicationProperties(&writer);
+  if (!is_body_encoded) {
+    DescribeSection(Section::kData, &writer);
+    writer.BinaryPrefix(body.size());
+  }
+  return out_;
+}
+
+// A table may repeat a name, but a map must not repeat a key. The first field is kept.
+void FromAmqp091::CollectFields(const amqp::PropertiesView& properties) {
+  fields_.clear();
+  header_count_ = 0;
+  const std::optional<amqp::TableView> headers = properties.headers();
+  if (!headers || !headers->IsValid()) return;
+  headers->ForEach([this](std::string_view name, char tag, std::string_view raw) {
+    ++header_count_;
+    if (base::IsUtf8(name)) fields_.push_back({name, tag, raw});
+    return true;
+  });
+  std::sort(fields_.begin(), fields_.end(), [](const Field& a, const Field& b) {
+    const int order = a.name.compare(b.name);
+    return order != 0 ? order < 0 : a.name.data() < b.name.data();
+  });
+  const auto same_name = [](const Field& a, const Field& b) { return a.name == b.name; };
+  fields_.erase(std::unique(fields_.begin(), fields_.end(), same_name), fields_.end());
+}
+
+void FromAmqp091::WriteAnnotationFields(Writer* writer) const {
+  for (const auto& [name, tag, raw] : fields_) {
+    const bool is_cc = name == kCcHeader && tag == 'A';
+    const bool is_reserved = name == kExchangeAnnotation || name == kRoutingKeyAnnotation ||
+                             name == kTypeAnnotation || name == kCcAnnotation;
+    if (!is_cc && (is_reserved || !name.starts_with(kAnnotationPrefix))) continue;
+    writer->Symbol(is_cc ? kCcAnnotation : name);
+    WriteFieldValue(tag, raw, writer);
+  }
+}
+
+void FromAmqp091::WriteProperties(const amqp::PropertiesView& properties, Writer* writer) {
+  const auto write_text = [&](amqp::Property property, void (Writer::*write)(std::string_view)) {
+    const std::optional<std::string_view> text = properties.Text(property);
+    text&& base::IsUtf8(*text) ? (writer->*write)(*text) : writer->Null();
+  };
+  DescribeSection(Section::kProperties, writer);
+  const Writer::Open list = writer->BeginList();
+  WriteId(properties.message_id(), writer);
+  const std::optional<std::string_view> user_id = properties.user_id();
+  user_id ? writer->Binary(*user_id) : writer->Null();
+  writer->Null();  // to
+  writer->Null();  // subject
+  if (const std::optional<std::string_view> queue = properties.reply_to()) {
+    address_ = kQueueAddressPrefix;
+    const bool is_plain = std::all_of(queue->begin(), queue->end(), base::IsUnreservedInUri);
+    writer->String(is_plain ? address_.append(*queue)
+                            : address_.append(base::EncodePercent(*queue)));
+  } else {
+    writer->Null();
+  }
+  WriteId(properties.correlation_id(), writer);
+  write_text(amqp::Property::kContentType, &Writer::Symbol);
+  write_text(amqp::Property::kContentEncoding, &Writer::Symbol);
+  writer->Null();  // absolute-expiry-time
+  const std::optional<uint64_t> seconds = properties.timestamp();
+  const std::optional<int64_t> ms = seconds ? MillisecondsOf(*seconds) : std::nullopt;
+  ms ? writer->Timestamp(*ms) : writer->Null();
+  write_text(amqp::Property::kAppId, &Writer::String);
+  writer->EndFields(list);
+}
+
+void FromAmqp091::WriteApplicationProperties(Writer* writer) const {
+  std::optional<Writer::Open> map;
+  for (const auto& [name, tag, raw] : fields_) {
+    if (name.starts_with(kAnnotationPrefix) || tag == 'A' || tag == 'F') continue;
+    if (!map) {
+      DescribeSection(Section::kApplicationProperties, writer);
+      map = writer->BeginMap();
+    }
+    writer->String(name);
+    WriteFieldValue(tag, raw, writer);
+  }
+  if (map) writer->End(*map);
+}
+
+}  // namespace warren::amqp10

@@ -1,0 +1,43 @@
+// Converts a message of AMQP 0-9-1 to the sections of AMQP 1.0. README.md has the rules.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "amqp/properties.h"
+#include "base/bytes_chain.h"
+#include "formats/amqp10/writer.h"
+
+namespace warren::amqp10 {
+
+// Keep one object for many messages: it reuses its memory. Thread safety: a plain value.
+class FromAmqp091 {
+ public:
+  // Returns the bytes that precede the body: the converted message is the result followed by
+  // `body`, unchanged. The result is valid until the next call. Cannot fail; leaves out malformed
+  // headers. Requires: the body is smaller than 4 GiB.
+  std::string_view Convert(std::string_view exchange, std::string_view routing_key,
+                           const amqp::PropertiesView& properties, const base::BytesChain& body);
+  // Of the latest message, with repeated names. They take most of the time.
+  size_t header_count() const { return header_count_; }
+
+ private:
+  struct Field {
+    std::string_view name;
+    char tag = 'V';
+    std::string_view raw;  // The encoded value, after its tag.
+  };
+
+  void CollectFields(const amqp::PropertiesView& properties);
+  void WriteAnnotationFields(Writer* writer) const;
+  void WriteProperties(const amqp::PropertiesView& properties, Writer* writer);
+  void WriteApplicationProperties(Writer* writer) const;
+
+  std::vector<Field> fields_;  // The headers of the current message, sorted, each name once.
+  size_t header_count_ = 0;
+  std::string address_;
+  std::string out_;
+};
+
+}  // namespace warren::amqp10
