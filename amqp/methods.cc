@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 
 namespace warren::amqp {
 namespace {

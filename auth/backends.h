@@ -15,7 +15,7 @@
 #include "auth/oauth/settings.h"
 #include "auth/settings.h"
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/access/authenticator.h"
 #include "net/http_client.h"
 

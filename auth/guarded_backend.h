@@ -12,7 +12,7 @@
 #include "auth/counters.h"
 #include "auth/pending_calls.h"
 #include "auth/settings.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/access/authenticator.h"
 
 namespace warren::auth {

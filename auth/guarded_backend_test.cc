@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 
 #include "auth/cache_backend.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 
 namespace warren::auth {
 namespace {

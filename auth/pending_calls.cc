@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/thread_name.h"
-#include "base/timed_wait.h"
+#include "base/threads/thread_name.h"
+#include "base/threads/timed_wait.h"
 
 namespace warren::auth {
 

@@ -16,7 +16,7 @@
 #include "auth/settings.h"
 #include "base/callback.h"
 #include "base/clock.h"
-#include "base/fair_queue.h"
+#include "base/containers/fair_queue.h"
 
 namespace warren::auth {
 

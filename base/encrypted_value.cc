@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::base {
 namespace {

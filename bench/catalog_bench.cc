@@ -12,7 +12,7 @@
 
 #include "bench/report.h"
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 
 namespace warren::bench {
 namespace {

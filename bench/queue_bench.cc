@@ -10,7 +10,7 @@
 
 #include "base/rng.h"
 #include "bench/report.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 
 namespace warren::bench {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "bench/allocation_count.h"
 #include "bench/report.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 
 namespace warren::bench {
 namespace {

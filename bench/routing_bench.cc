@@ -19,7 +19,7 @@
 #include "bench/report.h"
 #include "broker/topology/testing/changes.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::bench {
 namespace {

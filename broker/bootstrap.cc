@@ -16,7 +16,7 @@
 #include "broker/cluster_name.h"
 #include "broker/events/system_exchanges.h"
 #include "broker/ports/reply_status.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/link_control.h"

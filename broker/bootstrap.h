@@ -13,14 +13,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/secret.h"
 #include "broker/config.h"
 #include "broker/topology/topology.h"
 #include "broker/vhost_defaults.h"
 #include "cluster/access/password.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/outcome.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/outcome.h"
 #include "cluster/definitions/import.h"
 
 namespace warren::broker {

@@ -15,15 +15,15 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "base/notification.h"
 #include "base/secret.h"
+#include "base/threads/notification.h"
 #include "broker/bootstrap.h"
 #include "broker/broker_core.h"
 #include "broker/config.h"
 #include "broker/events/event.h"
 #include "broker/publishing/exchange_traffic.h"
 #include "broker/totals.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/definitions/import.h"
 #include "replication/node.h"
 

@@ -12,11 +12,11 @@
 
 #include "base/callback.h"
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/catalog_host.h"
-#include "broker/catalog/catalog_replica_reconciler.h"
 #include "broker/catalog/overlay_file.h"
 #include "broker/catalog/queue_reconciler.h"
+#include "broker/catalog/replicas/catalog_replica_reconciler.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/config.h"
 #include "broker/limits/alarms.h"

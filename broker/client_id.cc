@@ -2,7 +2,7 @@
 
 #include "absl/strings/numbers.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "fmt/format.h"
 
 namespace warren::broker {

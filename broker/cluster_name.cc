@@ -3,7 +3,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 
 namespace warren::broker {
 

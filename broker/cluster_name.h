@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "broker/topology/topology.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 
 namespace warren::broker {
 

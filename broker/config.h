@@ -18,7 +18,7 @@
 #include "broker/queues/session_handles.h"
 #include "broker/vhost_defaults.h"
 #include "cluster/access/password.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "replication/transport/transport.h"
 #include "standby/sender.h"
 

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/bytes_chain.h"
 #include "broker/limits/connection_counts.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 
 namespace warren::broker {
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/quota_meter.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::broker {
 

@@ -2,9 +2,9 @@
 
 #include <span>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::broker {
 

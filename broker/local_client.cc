@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/timed_wait.h"
+#include "base/threads/timed_wait.h"
 #include "broker/clients/client_channel.h"
 #include "broker/events/audit.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/crc32c.h"
 #include "broker/lost_nodes.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 
 namespace warren::broker {
 namespace {

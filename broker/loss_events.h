@@ -5,7 +5,7 @@
 
 #include "broker/accounting/loss_ledger.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::broker {

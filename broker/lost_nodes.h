@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 #include "replication/transport/transport.h"
 

@@ -16,7 +16,7 @@
 #include "base/monotonic_time.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/ports/queue_handle.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 
 namespace warren::broker {
 

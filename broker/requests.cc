@@ -6,7 +6,7 @@
 
 #include "absl/synchronization/notification.h"
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "broker/broker.h"
 #include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"

@@ -11,7 +11,7 @@
 #include "broker/ports/metrics.h"
 #include "broker/ports/rows.h"
 #include "broker/ports/stream_status.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "queue/balance.h"
 #include "queue/inspection.h"
 
@@ -97,7 +97,7 @@ struct QueueRow {
   std::shared_ptr<const cluster::Queue> queue;
   queue::Counts counts;
   uint64_t voters = 0;                   // Without the stalled ones.
-  std::vector<cluster::NodeId> stalled;  // See replication/host/stall_watch.h.
+  std::vector<cluster::NodeId> stalled;  // See replication/host/group/stall_watch.h.
   // For a classic queue: the other voters that work, and that were sent all committed entries.
   std::vector<cluster::NodeId> synchronised{};
   bool serves = false;

@@ -9,7 +9,7 @@
 
 #include "amqp/table.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -12,9 +12,9 @@
 
 #include "base/secret.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/command.h"
 #include "cluster/catalog/pattern.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -3,8 +3,8 @@ warren_library(
   COLD
   EXCEPTIONS
   SOURCES
-    backup.cc
-    backup_connection.cc
+    commands/backup.cc
+    commands/backup_connection.cc
     call.cc
     columns.cc
     commands/backup_commands.cc
@@ -34,27 +34,27 @@ warren_library(
     commands/user_commands.cc
     commands/vhost_commands.cc
     definitions_upload.cc
-    balance.cc
-    doctor.cc
+    commands/balance.cc
+    commands/doctor.cc
     erlang_term.cc
-    exit_code.cc
+    connection/exit_code.cc
     help.cc
     line.cc
-    local_nodes.cc
+    connection/local_nodes.cc
     manual.cc
     memory_unit.cc
-    migration/abort.cc
+    migration/steps/abort.cc
     migration/auto_delete.cc
-    migration/back.cc
-    migration/back_definitions.cc
+    migration/steps/back.cc
+    migration/steps/back_definitions.cc
     migration/back_policies.cc
     migration/blocking_clients.cc
-    migration/check.cc
+    migration/steps/check.cc
     migration/compared_definitions.cc
-    migration/continuity.cc
+    migration/steps/continuity.cc
     migration/findings.cc
-    migration/finish.cc
-    migration/follow.cc
+    migration/steps/finish.cc
+    migration/steps/follow.cc
     migration/kept_settings.cc
     migration/leftovers.cc
     migration/link_risks.cc
@@ -63,9 +63,9 @@ warren_library(
     migration/moved_counts.cc
     migration/old_cluster.cc
     migration/policy_ties.cc
-    migration/proof.cc
-    migration/start.cc
-    migration/status.cc
+    migration/steps/proof.cc
+    migration/steps/start.cc
+    migration/steps/status.cc
     migration/stream_copy.cc
     migration/stream_here.cc
     migration/stream_move.cc
@@ -74,21 +74,21 @@ warren_library(
     migration/streams.cc
     migration/stored_state.cc
     migration/subscribers.cc
-    node.cc
+    connection/node.cc
     output.cc
-    port_probe.cc
+    connection/port_probe.cc
     preview.cc
     rabbitmq_only.cc
     run.cc
-    standby_losses.cc
+    commands/standby_losses.cc
     status_json.cc
     status_text.cc
     table.cc
   UNOPTIMISED .*
   # These handle each message of a backup, a restore or a copied stream, or each row of a list.
   EXCEPT
-    backup.* call.cc columns.cc erlang_term.cc output.cc commands/connection_commands.cc commands/queue_commands.cc
-    migration/blocking_clients.cc migration/stream_.*
+    commands/backup.cc commands/backup_connection.cc call.cc columns.cc erlang_term.cc output.cc
+    commands/connection_commands.cc commands/queue_commands.cc migration/blocking_clients.cc migration/stream_.*
   DEPS
     warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
     warren::backup warren::backup_admin_proto warren::catalog warren::stream_codec
@@ -108,6 +108,6 @@ endforeach()
 
 warren_test(
   NAME cli_tests
-  SOURCES columns_test.cc doctor_test.cc line_test.cc manual_test.cc node_test.cc output_test.cc run_test.cc
+  SOURCES columns_test.cc commands/doctor_test.cc line_test.cc manual_test.cc connection/node_test.cc output_test.cc run_test.cc
     status_json_test.cc
   DEPS warren::cli warren::test_support Boost::json)

@@ -8,7 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
-#include "base/read_password.h"
+#include "base/process/read_password.h"
 #include "base/status_macros.h"
 #include "cli/columns.h"
 #include "proto/admin.grpc.pb.h"

@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 
 #include "base/secret.h"
+#include "cli/connection/node.h"
 #include "cli/line.h"
-#include "cli/node.h"
 #include "cli/output.h"
 
 namespace warren::cli {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "cli/erlang_term.h"
 #include "proto/admin.pb.h"
 

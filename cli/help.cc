@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cli/columns.h"
 #include "cli/line.h"
 #include "cli/table.h"

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/data_directory.h"
-#include "base/data_folder_variables.h"
+#include "base/process/data_directory.h"
+#include "base/process/data_folder_variables.h"
 #include "cli/run.h"
 
 namespace {

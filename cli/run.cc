@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/spelling.h"
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/spelling.h"
+#include "base/text/text.h"
 #include "cli/call.h"
-#include "cli/exit_code.h"
+#include "cli/connection/exit_code.h"
 #include "cli/help.h"
 #include "cli/table.h"
 

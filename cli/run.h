@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "cli/node.h"
+#include "cli/connection/node.h"
 
 namespace warren::cli {
 

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 
 #include "base/plugins.h"
-#include "cli/exit_code.h"
+#include "cli/connection/exit_code.h"
 #include "cli/rabbitmq_only.h"
 #include "cli/table.h"
 #include "proto/admin.pb.h"

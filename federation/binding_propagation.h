@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "amqp/packed_table.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::federation {
 

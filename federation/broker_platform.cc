@@ -10,7 +10,7 @@
 
 #include "base/growing_timeout.h"
 #include "broker/cluster_name.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 
 namespace warren::federation {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "amqp/client/error.h"
 #include "amqp/uri.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::federation {
 namespace {

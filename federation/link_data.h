@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "federation/move_ledger.h"
 #include "federation/queue_demand.h"
 #include "federation/upstream.h"

@@ -8,7 +8,7 @@
 
 #include "federation/link_data.h"
 #include "federation/provider.h"
-#include "links/link_runner.h"
+#include "links/supervisor/link_runner.h"
 
 namespace warren::federation {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 
 #include "base/crc32c.h"
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/parameters/json_text.h"
 

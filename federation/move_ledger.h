@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/monotonic_time.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/parameters/upstream.h"
 
 namespace warren::federation {

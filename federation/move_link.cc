@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/migration.h"
-#include "links/link_runner.h"
+#include "links/supervisor/link_runner.h"
 
 namespace warren::federation {
 namespace {

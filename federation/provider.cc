@@ -9,10 +9,10 @@
 #include "absl/strings/str_format.h"
 
 #include "base/clock.h"
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "federation/move_link.h"
 #include "federation/queue_link.h"
 #include "federation/upstream_objects.h"

@@ -11,7 +11,7 @@
 #include "federation/exchange_link.h"
 #include "federation/former_names.h"
 #include "federation/link_data.h"
-#include "links/link_supervisor.h"
+#include "links/supervisor/link_supervisor.h"
 
 namespace warren::federation {
 

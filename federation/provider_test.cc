@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/upstream.h"
 #include "federation/upstream_objects.h"
 

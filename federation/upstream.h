@@ -16,7 +16,7 @@
 #include "base/secret_list.h"
 #include "broker/topology/vhost_view.h"
 #include "cluster/catalog/pattern.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/parameters/upstream.h"
 
 namespace warren::federation {

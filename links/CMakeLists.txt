@@ -2,8 +2,8 @@
 warren_library(
   NAME links_core
   SOURCES
-    assignment.cc attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
-    link_lease.cc link_run.cc link_runner.cc link_set.cc near_limit.cc placement.cc return_watch.cc source_consumer.cc
+    supervisor/assignment.cc supervisor/attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
+    supervisor/link_lease.cc supervisor/link_run.cc supervisor/link_runner.cc supervisor/link_set.cc near_limit.cc supervisor/placement.cc return_watch.cc source_consumer.cc
     transfer.cc
   DEPS
     warren::amqp_client warren::amqp091 warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
@@ -12,7 +12,7 @@ warren_library(
 warren_library(
   NAME links
   EXCEPTIONS
-  SOURCES http_poster.cc in_process_stream.cc link_access.cc link_supervisor.cc
+  SOURCES supervisor/http_poster.cc supervisor/in_process_stream.cc supervisor/link_access.cc supervisor/link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http warren::net_http_client absl::status absl::statusor absl::synchronization absl::time
     Boost::headers)
@@ -28,6 +28,6 @@ endif()
 warren_test(
   NAME links_tests
   EXCEPTIONS
-  SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc http_poster_test.cc
-    link_access_test.cc link_runner_test.cc rate_limit_test.cc return_watch_test.cc throughput_test.cc transfer_test.cc
+  SOURCES supervisor/assignment_test.cc supervisor/attempts_test.cc endpoint_test.cc supervisor/http_poster_test.cc
+    supervisor/link_access_test.cc supervisor/link_runner_test.cc rate_limit_test.cc return_watch_test.cc supervisor/throughput_test.cc transfer_test.cc
   DEPS warren::links warren::links_testing warren::test_support)

@@ -8,7 +8,7 @@
 
 #include "amqp/uri.h"
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/ports/link_extensions.h"
 
 namespace warren::links {

@@ -3,7 +3,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "tests/support/status_matchers.h"
 
 namespace warren::links {

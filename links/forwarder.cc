@@ -9,7 +9,7 @@
 #include "amqp/client/error.h"
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/link_extensions.h"
 

@@ -10,7 +10,7 @@
 
 #include "amqp/client/channel.h"
 #include "amqp/client/message.h"
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "links/command_channel.h"
 #include "links/link_logic.h"
 #include "links/message_sink.h"

@@ -16,7 +16,7 @@
 #include "amqp/client/connection.h"
 #include "amqp/table.h"
 #include "base/callback.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/monotonic_time.h"
 #include "links/link.h"
 #include "links/near_limit.h"

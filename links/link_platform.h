@@ -11,7 +11,7 @@
 #include "amqp/client/connection.h"
 #include "base/callback.h"
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "links/endpoint.h"
 #include "links/link.h"
 #include "links/link_logic.h"

@@ -10,7 +10,7 @@
 #include "absl/functional/function_ref.h"
 
 #include "amqp/client/message.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "links/kept_message.h"
 
 namespace warren::links {

@@ -9,7 +9,7 @@
 
 #include "amqp/client/channel.h"
 #include "base/callback.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "links/link_logic.h"
 
 namespace warren::links {

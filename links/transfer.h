@@ -9,7 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "cluster/parameters/link_control.h"
 #include "links/command_channel.h"
 #include "links/isolated_messages.h"

@@ -10,7 +10,7 @@
 
 #include "broker/ports/link_extensions.h"
 #include "links/forwarder.h"
-#include "links/link_set.h"
+#include "links/supervisor/link_set.h"
 #include "links/testing/test_run.h"
 
 namespace warren::links {

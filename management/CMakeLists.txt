@@ -26,14 +26,14 @@ warren_library(
     request_audit.cc
     request_pools.cc
     route.cc
-    routes/binding_hash.cc
+    json/binding_hash.cc
     routes/balance.cc
     routes/bindings.cc
     routes/connections.cc
     routes/dead_letters.cc
     routes/definitions.cc
     routes/events.cc
-    routes/exchange_types.cc
+    json/exchange_types.cc
     routes/exchanges.cc
     routes/features.cc
     routes/federation_links.cc
@@ -49,13 +49,13 @@ warren_library(
     routes/peek.cc
     routes/permissions.cc
     routes/policies.cc
-    routes/preview_json.cc
-    routes/queue_rows.cc
+    json/preview_json.cc
+    json/queue_rows.cc
     routes/queues.cc
     routes/raft_groups.cc
     routes/replicas.cc
-    routes/row_json.cc
-    routes/selected_messages.cc
+    json/row_json.cc
+    json/selected_messages.cc
     routes/shovels.cc
     routes/standby.cc
     routes/streams.cc
@@ -91,7 +91,7 @@ warren_test(
     policy_turns_test.cc
     request_pools_test.cc
     routes/accounts_test.cc
-    routes/binding_hash_test.cc
+    json/binding_hash_test.cc
     routes/dead_letters_test.cc
     routes/findings_test.cc
     routes/preview_test.cc

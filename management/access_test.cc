@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/plugins.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/access/principal.h"
 #include "cluster/access/permissions.h"
 #include "management/http/reply.h"

@@ -8,7 +8,7 @@
 
 #include "base/callback.h"
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "management/context.h"
 #include "management/http/browsers.h"

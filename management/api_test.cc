@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_replace.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::management {
 namespace {

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 
 #include "base/rng.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "management/http/reply.h"
 #include "management/testing/test_api.h"
 

@@ -20,9 +20,9 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 
-#include "base/text.h"
-#include "base/thread_name.h"
-#include "base/utf8.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
+#include "base/threads/thread_name.h"
 #include "management/http/gzip_stream.h"
 #include "management/http/reply.h"
 #include "management/http/url.h"

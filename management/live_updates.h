@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "base/clock.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "management/route.h"
 #include "net/http/http_handler.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/events/audit.h"
 #include "management/http/reply.h"
 #include "management/http/url.h"

@@ -14,7 +14,7 @@
 
 #include "amqp/sasl.h"
 #include "base/callback.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "management/request.h"
 #include "net/http/http_handler.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/fair_queue.h"
+#include "base/containers/fair_queue.h"
 #include "broker/access/principal.h"
 #include "broker/ports/peer.h"
 #include "management/http/columns.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_join.h"
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 
 namespace warren::management {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/match.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "management/document.h"
 #include "management/http/browsers.h"
 #include "management/http/reply.h"

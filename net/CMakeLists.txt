@@ -1,23 +1,23 @@
 warren_library(
   NAME net
   SOURCES
-    acceptor.cc
+    sockets/acceptor.cc
     address.cc
     certificate_name.cc
-    half_open.cc
+    sockets/half_open.cc
     list_downloads.cc
-    listen.cc
-    listeners.cc
+    sockets/listen.cc
+    sockets/listeners.cc
     loop.cc
     loop_thread.cc
     network.cc
-    proxy_header.cc
+    sockets/proxy_header.cc
     revocation_lists.cc
-    socket_connection.cc
-    socket_shard.cc
+    sockets/socket_connection.cc
+    sockets/socket_shard.cc
     stream.cc
     tls_context.cc
-    tls_stream.cc
+    sockets/tls_stream.cc
   DEPS
     warren::base warren::base_logging warren::net_http_client absl::any_invocable absl::btree
     absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::status absl::statusor absl::strings
@@ -35,13 +35,13 @@ add_subdirectory(testing)
 warren_test(
   NAME net_tests
   SOURCES
-    half_open_test.cc
+    sockets/half_open_test.cc
     list_downloads_test.cc
-    listen_test.cc
+    sockets/listen_test.cc
     network_test.cc
     loop_test.cc
     loop_thread_test.cc
-    proxy_header_test.cc
-    socket_connection_test.cc
+    sockets/proxy_header_test.cc
+    sockets/socket_connection_test.cc
     tls_test.cc
   DEPS warren::net warren::net_testing warren::test_support)

@@ -19,10 +19,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/synchronization/notification.h"
 
-#include "base/descriptor_limit.h"
-#include "base/percent_encoding.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/text/percent_encoding.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::net {
 namespace {

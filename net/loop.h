@@ -13,8 +13,8 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/loop_waiter.h"
 #include "base/monotonic_time.h"
+#include "base/threads/loop_waiter.h"
 #include "net/descriptor.h"
 
 namespace warren::net {

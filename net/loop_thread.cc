@@ -4,7 +4,7 @@
 
 #include "absl/synchronization/notification.h"
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::net {
 

@@ -21,7 +21,7 @@ warren_library(
     diagnosis/rules/alarm_forecast.cc
     diagnosis/rules/blocked_publishers.cc
     diagnosis/rules/connection_churn.cc
-    diagnosis/rules/copy_set_aside.cc
+    diagnosis/rules/standby/copy_set_aside.cc
     diagnosis/rules/cpu_starvation.cc
     diagnosis/rules/dead_link.cc
     diagnosis/rules/discarded_messages.cc
@@ -41,19 +41,19 @@ warren_library(
     diagnosis/rules/no_majority.cc
     diagnosis/rules/node_down.cc
     diagnosis/rules/outdated_policy.cc
-    diagnosis/rules/overdue_backup.cc
+    diagnosis/rules/standby/overdue_backup.cc
     diagnosis/rules/queue_churn.cc
     diagnosis/rules/queue_unavailable.cc
     diagnosis/rules/repeated_elections.cc
-    diagnosis/rules/replaced_site.cc
+    diagnosis/rules/standby/replaced_site.cc
     diagnosis/rules/requeue_loop.cc
     diagnosis/rules/second_cluster.cc
     diagnosis/rules/slow_disk.cc
-    diagnosis/rules/standby_behind.cc
-    diagnosis/rules/standby_policy.cc
+    diagnosis/rules/standby/standby_behind.cc
+    diagnosis/rules/standby/standby_policy.cc
     diagnosis/rules/stuck_consumer.cc
-    diagnosis/rules/uncopied_stream.cc
-    diagnosis/rules/unfinished_restore.cc
+    diagnosis/rules/standby/uncopied_stream.cc
+    diagnosis/rules/standby/unfinished_restore.cc
     diagnosis/rules/unfinished_work.cc
     diagnosis/rules/unmerged_definitions.cc
     diagnosis/rules/unroutable_messages.cc

@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/access/password.h"
 
 namespace warren::operations {

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "operations/context.h"
 
 namespace warren::operations {

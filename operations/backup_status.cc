@@ -13,7 +13,7 @@
 
 #include "broker/events/audit.h"
 #include "broker/sites/site_host.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 
 namespace warren::operations {
 namespace {

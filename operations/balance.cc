@@ -8,7 +8,7 @@
 #include "absl/time/time.h"
 
 #include "base/status_macros.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "operations/reporter.h"
 #include "replication/protocol/versions.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/timed_wait.h"
+#include "base/threads/timed_wait.h"
 
 namespace warren::operations {
 

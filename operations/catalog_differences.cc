@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "cluster/definitions/table_json.h"
 
 namespace warren::operations {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "cluster/catalog/state.h"
 #include "operations/context.h"
 #include "proto/preview.pb.h"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "operations/queue_requests.h"
 #include "operations/redrive.h"
 

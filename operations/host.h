@@ -10,9 +10,9 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/formation/second_cluster.h"
-#include "links/link_supervisor.h"
+#include "links/supervisor/link_supervisor.h"
 #include "proto/admin.pb.h"
 #include "proto/reports.pb.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/coding.h"
 #include "base/crc32c.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "operations/balance.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/log/disk/replace_file.h"

@@ -9,8 +9,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 
-#include "base/logging.h"
-#include "base/notification.h"
+#include "base/logging/logger.h"
+#include "base/threads/notification.h"
 #include "broker/accounting/loss_ledger.h"
 #include "operations/host.h"
 

@@ -13,7 +13,7 @@
 #include "federation/link_data.h"
 #include "federation/link_json.h"
 #include "federation/provider.h"
-#include "links/link_runner.h"
+#include "links/supervisor/link_runner.h"
 #include "operations/reporter.h"
 #include "shovel/shovel_logic.h"
 #include "shovel/shovel_status.h"

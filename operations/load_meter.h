@@ -9,8 +9,8 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/control_group.h"
 #include "base/histogram.h"
+#include "base/process/control_group.h"
 #include "broker/broker.h"
 
 namespace warren::operations {

@@ -10,7 +10,7 @@
 #include "broker/streams/replica.h"
 #include "operations/reporter.h"
 #include "queue/command_codec.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "replication/session/queue_replica.h"
 
 namespace warren::operations {

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/notification.h"
 #include "base/status_macros.h"
-#include "base/timed_wait.h"
+#include "base/threads/notification.h"
+#include "base/threads/timed_wait.h"
 #include "cluster/access/fingerprint.h"
 #include "operations/queue_requests.h"
 

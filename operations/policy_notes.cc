@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/mirroring.h"
 #include "cluster/catalog/policies.h"
 #include "replication/protocol/versions.h"

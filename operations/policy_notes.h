@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/catalog/state.h"
 #include "operations/context.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "operations/context.h"
 #include "proto/admin.pb.h"
 #include "proto/preview.pb.h"

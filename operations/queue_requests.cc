@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 
 namespace warren::operations {
 namespace {

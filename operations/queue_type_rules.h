@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "operations/host.h"
 #include "queue/inspection.h"
 

@@ -7,7 +7,7 @@
 
 #include "broker/member_list.h"
 #include "cluster/catalog/pattern.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "proto/admin.pb.h"
 
 namespace warren::operations {

@@ -16,7 +16,7 @@
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/platform.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/refusals.h"
 #include "operations/batch_publisher.h"
 #include "operations/dead_letters.h"
 #include "operations/message_mover.h"

@@ -78,7 +78,7 @@ std::vector<NodeId> Changed(std::vector<NodeId> members, MemberChange change, No
 }
 
 // The operator's number of members also becomes the target size. Otherwise the catalog's leader
-// would revert the change (broker/catalog/member_replacer.h).
+// would revert the change (broker/catalog/replicas/member_replacer.h).
 cluster::PlaceQueue Placement(const cluster::Queue& queue, std::vector<NodeId> members) {
   const auto size = static_cast<uint32_t>(members.size());
   cluster::PlaceQueue command{

@@ -16,7 +16,8 @@ absl::StatusOr<std::vector<api::QueueMember>> ListMembers(const Context& context
                                                           const std::string& name);
 
 // The following functions change the catalog. The groups follow
-// (broker/catalog/replica_reconciler.h), and ChangeMember() and ChangeMembers() wait for them.
+// (broker/catalog/replicas/replica_reconciler.h), and ChangeMember() and ChangeMembers() wait for
+// them.
 
 enum class MemberChange : uint8_t { kAdd, kDelete };
 absl::Status ChangeMember(const Context& context, MemberChange change,

@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "operations/cluster_events.h"
 #include "operations/context.h"
 #include "operations/finding.h"

@@ -3,7 +3,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "operations/context.h"
 #include "proto/backup_admin.pb.h"
 

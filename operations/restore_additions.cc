@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
-#include "cluster/catalog/federation_name.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/records/limits.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
 

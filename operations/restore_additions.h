@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "proto/backup_admin.pb.h"

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/messages/message_position.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/parameters/upstream.h"
 

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/sites/earlier_returns.h"
 #include "broker/sites/site_host.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {

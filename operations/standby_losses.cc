@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 
-#include "base/notification.h"
 #include "base/status_macros.h"
+#include "base/threads/notification.h"
 #include "broker/sites/roles.h"
 #include "broker/sites/site_host.h"
 #include "operations/standby.h"

@@ -17,7 +17,7 @@
 #include "broker/ports/availability.h"
 #include "broker/sites/roles.h"
 #include "broker/sites/site_host.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/shovel.h"

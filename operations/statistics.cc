@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "operations/outcomes.h"
 #include "operations/stream_lag.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/histogram.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "broker/broker.h"
 #include "operations/samples.h"
 

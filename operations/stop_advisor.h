@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/monotonic_time.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::operations {
 

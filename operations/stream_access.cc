@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/notification.h"
 #include "base/status_macros.h"
+#include "base/threads/notification.h"
 
 namespace warren::operations {
 namespace {

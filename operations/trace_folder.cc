@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/percent_encoding.h"
+#include "base/text/text.h"
 
 namespace warren::operations {
 namespace {

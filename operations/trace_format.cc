@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
-#include "base/utf8.h"
-#include "cluster/catalog/refusals.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
+#include "cluster/catalog/records/refusals.h"
 #include "cluster/definitions/table_json.h"
 
 namespace warren::operations {

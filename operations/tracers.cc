@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "broker/events/system_exchanges.h"
 
 namespace warren::operations {

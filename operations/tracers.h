@@ -16,7 +16,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "broker/local_client.h"
 #include "operations/host.h"

@@ -2,47 +2,47 @@ warren_library(
   NAME queue
   OPTIMISED
   SOURCES
-    accepted_times.cc
-    bit_packed.cc
-    column.cc
-    column_codec.cc
+    messages/accepted_times.cc
+    messages/bit_packed.cc
+    messages/column.cc
+    messages/column_codec.cc
     command_codec.cc
     command_codec_config.cc
     command_codec_keys.cc
     command_codec_publish.cc
     config.cc
-    consumers.cc
-    dead_letter_queue.cc
+    machine/consumers.cc
+    machine/dead_letter_queue.cc
     deaths.cc
-    deduplication_cache.cc
-    timed_work.cc
+    machine/deduplication_cache.cc
+    machine/timed_work.cc
     effect.cc
-    eras.cc
-    expiry_watch.cc
-    inspecting.cc
-    lease_table.cc
-    machine.cc
-    message_chunk.cc
-    message_table.cc
-    message_table_codec.cc
-    message_table_expiry.cc
-    message_table_positions.cc
-    message_table_search.cc
-    message_table_sets.cc
-    outbox.cc
-    producer_table.cc
-    publishing.cc
-    queue_image_decode.cc
-    queue_image_encode.cc
-    queue_state.cc
-    ready_set.cc
-    sequence_window.cc
-    serving.cc
-    session_commands.cc
-    sessions.cc
-    settling.cc
-    state_image.cc
-    queue_commands.cc
+    machine/eras.cc
+    messages/expiry_watch.cc
+    machine/inspecting.cc
+    messages/lease_table.cc
+    machine/machine.cc
+    messages/message_chunk.cc
+    messages/message_table.cc
+    messages/message_table_codec.cc
+    messages/message_table_expiry.cc
+    messages/message_table_positions.cc
+    messages/message_table_search.cc
+    messages/message_table_sets.cc
+    machine/outbox.cc
+    machine/producer_table.cc
+    machine/publishing.cc
+    machine/queue_image_decode.cc
+    machine/queue_image_encode.cc
+    machine/queue_state.cc
+    messages/ready_set.cc
+    machine/sequence_window.cc
+    machine/serving.cc
+    machine/session_commands.cc
+    machine/sessions.cc
+    machine/settling.cc
+    machine/state_image.cc
+    machine/queue_commands.cc
   DEPS
     warren::base absl::btree absl::function_ref absl::inlined_vector absl::status absl::statusor
     absl::strings)
@@ -62,46 +62,46 @@ warren_test(
     command_codec_test.cc
     config_test.cc
     deaths_test.cc
-    deduplication_cache_test.cc
-    producer_table_test.cc
-    sequence_window_test.cc
+    machine/deduplication_cache_test.cc
+    machine/producer_table_test.cc
+    machine/sequence_window_test.cc
   DEPS warren::queue warren::queue_testing warren::test_support)
 
 warren_test(
   NAME queue_table_tests
   SOURCES
-    column_test.cc
-    message_table_model_test.cc
-    message_table_test.cc
-    lazy_value_test.cc
+    messages/column_test.cc
+    messages/message_table_model_test.cc
+    messages/message_table_test.cc
+    machine/lazy_value_test.cc
   DEPS warren::queue warren::test_support)
 
 warren_test(
   NAME queue_machine_tests
   SOURCES
-    consumers_test.cc
-    dead_letter_queue_test.cc
-    lease_table_test.cc
-    machine_arguments_test.cc
-    machine_consumers_test.cc
-    machine_dead_letter_test.cc
-    machine_delay_test.cc
-    machine_eras_test.cc
-    machine_exactly_once_test.cc
-    machine_hostile_test.cc
-    machine_inspection_test.cc
-    machine_limits_test.cc
-    machine_links_test.cc
-    machine_priority_test.cc
-    machine_redelivery_test.cc
-    machine_sessions_test.cc
-    machine_single_active_test.cc
-    machine_snapshot_test.cc
-    machine_ttl_test.cc
-    machine_whole_queue_test.cc
-    outbox_test.cc
-    ready_set_test.cc
-    retry_schedule_test.cc
-    sessions_test.cc
-    delivery_counts_test.cc
+    machine/consumers_test.cc
+    machine/dead_letter_queue_test.cc
+    messages/lease_table_test.cc
+    machine/machine_arguments_test.cc
+    machine/machine_consumers_test.cc
+    machine/machine_dead_letter_test.cc
+    machine/machine_delay_test.cc
+    machine/machine_eras_test.cc
+    machine/machine_exactly_once_test.cc
+    machine/machine_hostile_test.cc
+    machine/machine_inspection_test.cc
+    machine/machine_limits_test.cc
+    machine/machine_links_test.cc
+    machine/machine_priority_test.cc
+    machine/machine_redelivery_test.cc
+    machine/machine_sessions_test.cc
+    machine/machine_single_active_test.cc
+    machine/machine_snapshot_test.cc
+    machine/machine_ttl_test.cc
+    machine/machine_whole_queue_test.cc
+    machine/outbox_test.cc
+    messages/ready_set_test.cc
+    messages/retry_schedule_test.cc
+    machine/sessions_test.cc
+    messages/delivery_counts_test.cc
   DEPS warren::queue warren::queue_testing warren::test_support)

@@ -14,7 +14,7 @@ namespace warren::queue {
 // if it is redelivered.
 using OrderKey = base::Ordinal<struct OrderKeyTag>;
 
-// The random id of the leader under which a message got its key. See queue/eras.h.
+// The random id of the leader under which a message got its key. See queue/machine/eras.h.
 using Era = base::Identity<struct EraTag>;
 
 // Identifies a message that was published with a delay until it becomes available and gets an

@@ -1,7 +1,7 @@
 warren_library(
   NAME raft
   SOURCES
-    amnesia.cc
+    core/amnesia.cc
     codec_entry.cc
     codec_hard_state.cc
     codec_header.cc
@@ -9,23 +9,23 @@ warren_library(
     codec_snapshot.cc
     config.cc
     config_change.cc
-    core.cc
-    core_election.cc
-    core_events.cc
-    core_recovery.cc
-    core_messages.cc
+    core/core.cc
+    core/core_election.cc
+    core/core_events.cc
+    core/core_recovery.cc
+    core/core_messages.cc
     inflight_window.cc
-    leader.cc
-    leader_replication.cc
-    log.cc
-    member.cc
+    core/leader.cc
+    core/leader_replication.cc
+    core/log.cc
+    core/member.cc
     membership.cc
     message.cc
     output.cc
-    peers.cc
+    core/peers.cc
     progress.cc
-    read_queue.cc
-    receiver.cc
+    core/read_queue.cc
+    core/receiver.cc
     term_runs.cc
     trace.cc
   DEPS warren::base absl::inlined_vector absl::status absl::statusor absl::strings)
@@ -42,45 +42,45 @@ warren_library(
 warren_test(
   NAME raft_tests
   SOURCES
-    amnesia_test.cc
-    apply_window_test.cc
+    core/amnesia_test.cc
+    core/apply_window_test.cc
     config_change_test.cc
     config_test.cc
-    core_amnesia_cure_test.cc
-    core_amnesia_test.cc
-    core_backpressure_test.cc
-    core_catch_up_test.cc
-    core_commit_test.cc
-    core_durability_test.cc
-    core_election_test.cc
-    core_host_test.cc
-    core_hostile_test.cc
-    core_joint_test.cc
-    core_recovery_test.cc
-    core_liveness_test.cc
-    core_membership_test.cc
-    core_output_test.cc
-    core_pre_vote_test.cc
-    core_read_test.cc
-    core_replication_test.cc
-    core_snapshot_test.cc
-    core_suspicion_test.cc
-    core_transfer_test.cc
-    core_vote_test.cc
+    core/core_amnesia_cure_test.cc
+    core/core_amnesia_test.cc
+    core/core_backpressure_test.cc
+    core/core_catch_up_test.cc
+    core/core_commit_test.cc
+    core/core_durability_test.cc
+    core/core_election_test.cc
+    core/core_host_test.cc
+    core/core_hostile_test.cc
+    core/core_joint_test.cc
+    core/core_recovery_test.cc
+    core/core_liveness_test.cc
+    core/core_membership_test.cc
+    core/core_output_test.cc
+    core/core_pre_vote_test.cc
+    core/core_read_test.cc
+    core/core_replication_test.cc
+    core/core_snapshot_test.cc
+    core/core_suspicion_test.cc
+    core/core_transfer_test.cc
+    core/core_vote_test.cc
     inflight_window_test.cc
-    log_read_test.cc
-    log_snapshot_test.cc
-    log_test.cc
+    core/log_read_test.cc
+    core/log_snapshot_test.cc
+    core/log_test.cc
     membership_test.cc
     message_test.cc
     node_set_test.cc
-    peers_test.cc
+    core/peers_test.cc
     progress_test.cc
     quorum_test.cc
-    read_queue_test.cc
+    core/read_queue_test.cc
     term_runs_test.cc
     trace_test.cc
-    vote_tally_test.cc
+    core/vote_tally_test.cc
   DEPS warren::raft warren::raft_testing warren::test_support)
 
 warren_test(

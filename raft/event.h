@@ -111,7 +111,7 @@ struct QuorumReachable {
 };
 
 // An operator accepts that this amnesiac member may have forgotten votes and entries
-// (raft/amnesia.h).
+// (raft/core/amnesia.h).
 struct EndAmnesia {};
 // An operator declares a majority of the voters permanently lost. This member treats its whole log
 // as committed and continues as the only member; others can be added afterwards.

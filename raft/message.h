@@ -24,7 +24,7 @@ enum class MessageType : uint8_t {
   kTimeoutNow = 10,  // Leadership transfer: the receiver campaigns at once.
   kReadIndex = 11,   // A follower requests a read barrier from the leader.
   kReadIndexResponse = 12,
-  kTermQuery = 13,  // An amnesiac member asks the voters for their terms (raft/amnesia.h).
+  kTermQuery = 13,  // An amnesiac member asks the voters for their terms (raft/core/amnesia.h).
   kTermReply = 14,
 };
 inline constexpr int kMessageTypes = 15;

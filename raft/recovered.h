@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/membership.h"
 #include "raft/snapshot.h"
 #include "raft/term_runs.h"

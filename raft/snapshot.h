@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/membership.h"
 #include "raft/term_runs.h"
 #include "raft/types.h"

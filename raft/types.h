@@ -83,7 +83,7 @@ struct HardState {
   Term term;
   NodeId vote;   // The candidate that got this member's vote in `term`; none if it has not voted.
   Index commit;  // A hint that saves work at restart; may lag behind.
-  // This member may have forgotten what it acknowledged and must not vote (raft/amnesia.h).
+  // This member may have forgotten what it acknowledged and must not vote (raft/core/amnesia.h).
   bool amnesiac = false;
   friend bool operator==(const HardState&, const HardState&) = default;
 };

@@ -15,7 +15,7 @@
 #include "gtest/gtest.h"
 
 #include "base/coding.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "replication/testing/file_damage.h"
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"

@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "replication/host/group_spec.h"
 #include "replication/session/queue_replica.h"
 #include "replication/testing/test_cluster.h"

@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/timed_wait.h"
+#include "base/threads/timed_wait.h"
 #include "replication/node.h"
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"

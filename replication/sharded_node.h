@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/liveness/matrix.h"
 #include "replication/log/log_store.h"
 #include "replication/protocol/types.h"

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 
 #include "base/crc32c.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"
 

@@ -9,36 +9,36 @@ warren_library(
   SOURCES
     admin/admin_port.cc
     admin/admin_server.cc
-    admin/backup_admin.cc
+    admin/services/backup_admin.cc
     admin/certificates.cc
-    admin/connection_admin.cc
-    admin/control_admin.cc
-    admin/definitions_admin.cc
+    admin/services/connection_admin.cc
+    admin/services/control_admin.cc
+    admin/services/definitions_admin.cc
     admin/admin_context.cc
     admin/call_audit.cc
-    admin/federation_admin.cc
+    admin/services/federation_admin.cc
     admin/json.cc
     admin/link_control.cc
-    admin/membership_admin.cc
-    admin/message_admin.cc
-    admin/node_admin.cc
-    admin/parameter_admin.cc
-    admin/permission_admin.cc
+    admin/services/membership_admin.cc
+    admin/services/message_admin.cc
+    admin/services/node_admin.cc
+    admin/services/parameter_admin.cc
+    admin/services/permission_admin.cc
     admin/plugin_switches.cc
-    admin/policy_admin.cc
-    admin/preview_admin.cc
+    admin/services/policy_admin.cc
+    admin/services/preview_admin.cc
     admin/private_socket.cc
-    admin/queue_admin.cc
-    admin/recovery_admin.cc
-    admin/replica_admin.cc
-    admin/report_admin.cc
-    admin/routing_admin.cc
-    admin/shovel_admin.cc
-    admin/standby_admin.cc
-    admin/stream_admin.cc
-    admin/user_admin.cc
-    admin/vhost_admin.cc
-    admin/waiting_admin.cc
+    admin/services/queue_admin.cc
+    admin/services/recovery_admin.cc
+    admin/services/replica_admin.cc
+    admin/services/report_admin.cc
+    admin/services/routing_admin.cc
+    admin/services/shovel_admin.cc
+    admin/services/standby_admin.cc
+    admin/services/stream_admin.cc
+    admin/services/user_admin.cc
+    admin/services/vhost_admin.cc
+    admin/services/waiting_admin.cc
     management/management_server.cc
     node/client_gate.cc
     node/client_ports.cc
@@ -92,8 +92,8 @@ warren_library(
     cluster/new_node.cc cluster/peers_file.cc cluster/pending_reset.cc cluster/recovery_files.cc cluster/seed.*
   # These handle each message of a backup or a restore, or each row of a list.
   EXCEPT
-    admin/admin_context.cc admin/backup_admin.cc admin/connection_admin.cc admin/json.cc admin/message_admin.cc
-    admin/queue_admin.cc admin/replica_admin.cc admin/report_admin.cc admin/routing_admin.cc admin/stream_admin.cc
+    admin/admin_context.cc admin/json.cc
+    "admin/services/(backup|connection|message|queue|replica|report|routing|stream)_admin.cc"
   DEPS
     warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation
     warren::formation

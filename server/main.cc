@@ -21,8 +21,8 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
-#include "base/read_password.h"
+#include "base/logging/logger.h"
+#include "base/process/read_password.h"
 #include "base/status_macros.h"
 #include "broker/limits/memory_in_use.h"
 #include "replication/transport/grpc/peer_authenticator.h"

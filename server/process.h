@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 
 namespace warren::server {
 

@@ -8,7 +8,7 @@
 
 #include "absl/time/time.h"
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 
 namespace warren::server {
 

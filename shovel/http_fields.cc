@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "broker/messages/message_position.h"
 #include "cluster/definitions/table_json.h"
 

@@ -8,7 +8,7 @@
 #include "amqp/uri.h"
 #include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/shovel.h"
 #include "shovel/shovel_logic.h"
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "cluster/parameters/shovel.h"
-#include "links/link_supervisor.h"
+#include "links/supervisor/link_supervisor.h"
 
 namespace warren::shovel {
 

@@ -13,7 +13,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/await_until.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/configured_shovel.h"
 #include "cluster/parameters/shovel.h"

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "queue/config.h"
 #include "queue/inspection.h"
 #include "standby/flow.h"

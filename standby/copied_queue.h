@@ -5,7 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "replication/session/queue_replica.h"
 #include "standby/copied_machine.h"
 

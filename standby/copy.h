@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "standby/copied_machine.h"
 #include "standby/flow.h"
 #include "standby/planted_bug.h"

@@ -11,7 +11,7 @@
 #include "absl/container/btree_map.h"
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "base/ordinal.h"
 #include "raft/types.h"
 #include "replication/protocol/history.h"

@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "queue/message_chunk.h"
+#include "queue/messages/message_chunk.h"
 #include "replication/protocol/field_codec.h"
 
 namespace warren::standby {

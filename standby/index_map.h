@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "standby/flow.h"
 
 namespace warren::standby {

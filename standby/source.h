@@ -11,7 +11,7 @@
 
 #include "absl/container/btree_map.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "standby/flow.h"
 #include "standby/index_map.h"
 #include "standby/planted_bug.h"

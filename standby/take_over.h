@@ -4,7 +4,7 @@
 #include <span>
 #include <vector>
 
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "standby/flow.h"
 #include "standby/planted_bug.h"
 

@@ -18,7 +18,7 @@
 #include "amqp/methods.h"
 #include "base/bytes.h"
 #include "base/callback.h"
-#include "base/ring.h"
+#include "base/containers/ring.h"
 
 namespace warren::amqp::client {
 

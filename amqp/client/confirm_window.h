@@ -4,7 +4,7 @@
 
 #include "absl/functional/function_ref.h"
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 
 namespace warren::amqp::client {
 

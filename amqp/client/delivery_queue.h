@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 
 #include "amqp/client/connection.h"
-#include "base/ring.h"
+#include "base/containers/ring.h"
 
 namespace warren::amqp::client {
 

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 
 #include "auth/ldap/settings.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/access/authenticator.h"
 
 namespace warren::auth::ldap {

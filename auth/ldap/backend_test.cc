@@ -11,7 +11,7 @@
 
 #include "auth/ldap/own_name.h"
 #include "auth/ldap/user.h"
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "net/address.h"
 
 namespace warren::auth::ldap {

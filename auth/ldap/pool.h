@@ -14,7 +14,7 @@
 
 #include "auth/ldap/connection.h"
 #include "auth/ldap/rules.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 
 namespace warren::auth::ldap {
 

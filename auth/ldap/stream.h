@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "net/client_tls.h"
 #include "net/descriptor.h"
-#include "replication/transport/grpc/name_resolver.h"
+#include "replication/transport/grpc/sockets/name_resolver.h"
 
 namespace warren::auth::ldap {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_replace.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::auth::ldap {
 namespace {

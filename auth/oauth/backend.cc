@@ -11,10 +11,10 @@
 #include "auth/oauth/token.h"
 #include "auth/oauth/token_user.h"
 #include "auth/oauth/verifier.h"
-#include "base/fair_queue.h"
+#include "base/containers/fair_queue.h"
 #include "base/status_macros.h"
-#include "base/thread_name.h"
-#include "base/timed_wait.h"
+#include "base/threads/thread_name.h"
+#include "base/threads/timed_wait.h"
 
 namespace warren::auth::oauth {
 namespace {

@@ -13,7 +13,7 @@
 #include "auth/oauth/settings.h"
 #include "auth/oauth/signing_key.h"
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "net/http_client.h"
 
 namespace warren::auth::oauth {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 
 namespace warren::auth::oauth {
 namespace {

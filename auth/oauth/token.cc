@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/parameters/json_text.h"
 
 namespace warren::auth::oauth {

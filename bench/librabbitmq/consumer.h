@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "bench/librabbitmq/connection.h"
 
 namespace warren::librabbitmq {

@@ -4,12 +4,12 @@ warren_library(
   SOURCES
     amqp_clients.cc
     checker.cc
-    command_line.cc
+    options/command_line.cc
     consumer.cc
     html.cc
-    interpret.cc
+    options/interpret.cc
     metrics.cc
-    options.cc
+    options/options.cc
     plan.cc
     plot.cc
     producer.cc
@@ -24,7 +24,7 @@ warren_library(
     topology.cc
     worker.cc
     worker_streams.cc
-  UNOPTIMISED command_line.cc html.cc interpret.cc plot.cc
+  UNOPTIMISED options/command_line.cc html.cc options/interpret.cc plot.cc
   DEPS
     warren::amqp10 warren::amqp_client warren::base warren::stream warren::stream_codec
     absl::flat_hash_map absl::status absl::statusor absl::strings
@@ -37,7 +37,7 @@ warren_test(
   EXCEPTIONS
   SOURCES
     checker_test.cc
-    options_test.cc
+    options/options_test.cc
     pacer_test.cc
     producer_test.cc
     run_test.cc

@@ -6,7 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "bench/load/stamp.h"
 
 namespace warren::load {

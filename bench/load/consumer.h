@@ -7,9 +7,9 @@
 #include <optional>
 #include <string_view>
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "bench/load/checker.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/pacer.h"
 #include "bench/load/producer.h"
 #include "bench/load/stamp.h"

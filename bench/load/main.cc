@@ -11,7 +11,7 @@
 #include "absl/strings/str_format.h"
 
 #include "bench/load/clock.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/run.h"
 #include "bench/load/summary.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 
 namespace warren::load {
 

@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "amqp/client/confirm_window.h"
-#include "base/interval_set.h"
-#include "base/ring.h"
-#include "bench/load/options.h"
+#include "base/containers/interval_set.h"
+#include "base/containers/ring.h"
+#include "bench/load/options/options.h"
 #include "bench/load/pacer.h"
 #include "bench/load/stamp.h"
 #include "bench/load/stats.h"

@@ -16,7 +16,7 @@
 #include "amqp/client/connection.h"
 #include "amqp/client/options.h"
 #include "bench/load/metrics.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/sink.h"
 #include "bench/load/stream_connection.h"

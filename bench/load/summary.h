@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "bench/load/checker.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/stats.h"
 
 namespace warren::load {

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 
 #include "amqp/client/connection.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/stream_connection.h"
 

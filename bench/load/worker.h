@@ -16,7 +16,7 @@
 #include "amqp/client/options.h"
 #include "bench/load/checker.h"
 #include "bench/load/consumer.h"
-#include "bench/load/options.h"
+#include "bench/load/options/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/producer.h"
 #include "bench/load/stats.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {

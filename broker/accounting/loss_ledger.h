@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "broker/accounting/recurrences.h"
 #include "broker/ports/loss_sink.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 
 #include "base/coding.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/partitions/healing_codec.h"
 
 namespace warren::broker {

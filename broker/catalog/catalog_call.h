@@ -12,8 +12,8 @@
 
 #include "amqp/reply.h"
 #include "base/bytes.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/outcome.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/outcome.h"
 #include "cluster/partitions/healing_entry.h"
 #include "replication/protocol/types.h"
 

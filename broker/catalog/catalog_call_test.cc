@@ -7,7 +7,7 @@
 
 #include "broker/catalog/apply_progress.h"
 #include "broker/catalog/link_roster.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 
 namespace warren::broker {
 namespace {

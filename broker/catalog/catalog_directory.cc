@@ -6,7 +6,7 @@
 
 #include "broker/ports/availability.h"
 #include "cluster/catalog/queue_type_change.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/refusals.h"
 #include "fmt/format.h"
 
 namespace warren::broker {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/refusals.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::broker {

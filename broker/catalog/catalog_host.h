@@ -21,12 +21,12 @@
 
 #include "base/callback.h"
 #include "base/growing_timeout.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/catalog_machine.h"
 #include "broker/catalog/overlay_host.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/ports/planted_bug.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/partitions/service_state.h"
 #include "replication/sharded_node.h"
 

@@ -7,7 +7,7 @@
 #include "base/coding.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/partitions/healing_codec.h"
 #include "replication/transport/hello.h"
 

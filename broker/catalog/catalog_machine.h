@@ -9,14 +9,14 @@
 #include <string_view>
 #include <vector>
 
-#include "base/logging.h"
-#include "base/ring.h"
+#include "base/containers/ring.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/apply_progress.h"
 #include "broker/catalog/catalog_call.h"
 #include "broker/catalog/link_roster.h"
 #include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "cluster/partitions/healing.h"
 #include "replication/protocol/state_machine.h"
 

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/limits/alarms.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker {

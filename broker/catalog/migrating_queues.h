@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "broker/catalog/catalog_host.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::broker {

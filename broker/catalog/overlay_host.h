@@ -14,7 +14,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/callback.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/overlay_file.h"
 #include "cluster/partitions/order.h"
 #include "cluster/partitions/overlay_catalog.h"

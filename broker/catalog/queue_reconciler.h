@@ -16,7 +16,7 @@
 #include "absl/functional/any_invocable.h"
 
 #include "base/callback.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_states.h"
 #include "broker/ports/directory.h"

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "broker/ports/stream_status.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "queue/command.h"
 #include "queue/config.h"
 #include "queue/inspection.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 #include "replication/host/group_spec.h"
 
 namespace warren::broker {

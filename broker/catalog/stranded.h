@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "raft/quorum.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 
 namespace warren::broker {
 

@@ -10,8 +10,8 @@
 #include "base/monotonic_time.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/ports/planted_bug.h"
-#include "cluster/catalog/records.h"
-#include "replication/host/shard.h"
+#include "cluster/catalog/records/records.h"
+#include "replication/host/shard/shard.h"
 
 namespace warren::broker {
 

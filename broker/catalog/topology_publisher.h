@@ -9,7 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 
-#include "base/signal.h"
+#include "base/threads/signal.h"
 #include "broker/topology/topology.h"
 
 namespace warren::broker {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/access/user_names.h"
 #include "broker/clients/room_for_lists.h"
 #include "broker/clients/stream_selection.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/planted_bug.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/access/claimed_name.h"
 #include "broker/access/user_names.h"
 #include "broker/clients/client_channel.h"

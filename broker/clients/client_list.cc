@@ -8,7 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/access/principal.h"
 #include "cluster/access/fingerprint.h"
 #include "fmt/format.h"

@@ -13,7 +13,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/accounting/loss_ledger.h"
 #include "broker/events/connection_events.h"
 #include "broker/limits/alarms.h"
@@ -23,7 +23,7 @@
 #include "broker/ports/client_registry.h"
 #include "broker/ports/rows.h"
 #include "broker/ports/slice.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::broker {
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
-#include "base/utf8.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
 #include "broker/clients/client_context.h"
 #include "broker/events/audit.h"
 #include "broker/ports/availability.h"

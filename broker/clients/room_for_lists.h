@@ -6,7 +6,7 @@
 #include "broker/clients/client_context.h"
 #include "broker/limits/vhost_quota.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -7,7 +7,7 @@
 #include "amqp/table.h"
 #include "broker/consuming/consumer.h"
 #include "broker/ports/platform.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/refusals.h"
 
 namespace warren::broker {
 

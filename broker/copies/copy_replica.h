@@ -11,8 +11,8 @@
 
 #include "broker/ports/lifetime.h"
 #include "broker/streams/asker.h"
-#include "queue/machine.h"
-#include "replication/host/group.h"
+#include "queue/machine/machine.h"
+#include "replication/host/group/group.h"
 #include "standby/copy_log.h"
 #include "standby/formats.h"
 

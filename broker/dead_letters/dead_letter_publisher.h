@@ -15,7 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/monotonic_time.h"
 #include "broker/accounting/loss_ledger.h"
 #include "broker/dead_letters/copy_sender.h"

@@ -11,7 +11,7 @@
 #include "broker/messages/message.h"
 #include "broker/testing/in_memory_broker.h"
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "protocols/amqp091/testing/test_client.h"
 #include "replication/protocol/versions.h"
 

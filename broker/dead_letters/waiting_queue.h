@@ -12,8 +12,8 @@
 
 #include "base/bytes_chain.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

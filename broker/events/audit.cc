@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "broker/access/claimed_name.h"
 #include "broker/ports/reply_status.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 
 namespace warren::broker {
 namespace {

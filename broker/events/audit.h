@@ -9,10 +9,10 @@
 
 #include "absl/status/status.h"
 
-#include "base/log_field.h"
+#include "base/logging/log_field.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/outcome.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/outcome.h"
 
 namespace warren::broker {
 

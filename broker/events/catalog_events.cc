@@ -6,8 +6,8 @@
 
 #include "absl/container/flat_hash_map.h"
 
-#include "cluster/catalog/limits.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/limits.h"
+#include "cluster/catalog/records/site.h"
 
 namespace warren::broker {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "broker/events/event.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::broker {
 

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/ports/connection_name.h"
 
 namespace warren::broker {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/events/connection_events.h"
 #include "broker/events/event_exchange.h"
 #include "broker/events/firehose.h"
@@ -16,7 +16,7 @@
 #include "broker/events/system_publisher.h"
 #include "broker/limits/alarms.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 
 namespace warren::broker {
 

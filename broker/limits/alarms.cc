@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/control_group.h"
+#include "base/process/control_group.h"
 #include "broker/limits/memory_in_use.h"
 
 namespace warren::broker {

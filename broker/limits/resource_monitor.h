@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/limits/alarm_state.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/largest_vhosts.h"

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/blocking_worker.h"
+#include "base/threads/blocking_worker.h"
 #include "broker/limits/alarms.h"
 
 namespace warren::broker {

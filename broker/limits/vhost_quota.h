@@ -19,7 +19,7 @@
 #include "base/clock.h"
 #include "broker/limits/quota_types.h"
 #include "broker/limits/shared_rate.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "raft/types.h"
 
 namespace warren::broker {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/coding.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 
 namespace warren::broker {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/reply.h"
-#include "base/text.h"
-#include "cluster/catalog/records.h"
+#include "base/text/text.h"
+#include "cluster/catalog/records/records.h"
 #include "replication/session/session_host.h"
 
 namespace warren::broker {

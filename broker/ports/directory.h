@@ -11,8 +11,8 @@
 
 #include "amqp/reply.h"
 #include "base/callback.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 
 #include "base/bytes_chain.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "queue/command.h"
 #include "queue/effect.h"
 #include "queue/types.h"

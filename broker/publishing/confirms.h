@@ -6,7 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "broker/publishing/exchange_traffic.h"
 
 namespace warren::broker {

@@ -12,7 +12,7 @@
 #include "absl/functional/function_ref.h"
 
 #include "broker/ports/slice.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

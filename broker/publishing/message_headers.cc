@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/messages/message.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/refusals.h"
 
 namespace warren::broker {
 namespace {

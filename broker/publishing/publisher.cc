@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/access/user_names.h"
 #include "broker/limits/fan_out.h"
 #include "broker/ports/availability.h"

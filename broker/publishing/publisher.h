@@ -15,9 +15,9 @@
 
 #include "base/bytes_chain.h"
 #include "base/callback.h"
+#include "base/containers/ring.h"
 #include "base/duration_sampler.h"
 #include "base/monotonic_time.h"
-#include "base/ring.h"
 #include "broker/access/access_cache.h"
 #include "broker/limits/vhost_quota.h"
 #include "broker/messages/message.h"

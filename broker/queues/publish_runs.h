@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "broker/ports/queue_handle.h"
 #include "replication/session/session.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

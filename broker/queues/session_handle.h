@@ -11,13 +11,13 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/queues/publish_runs.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/queues/shard_handle.h"
 #include "broker/queues/unreachable_nodes.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/session/session.h"
 
 namespace warren::broker {

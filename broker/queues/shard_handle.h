@@ -9,7 +9,7 @@
 #include "broker/ports/queue_handle.h"
 #include "broker/queues/held_confirms.h"
 #include "broker/queues/unreachable_nodes.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 
 namespace warren::broker {
 

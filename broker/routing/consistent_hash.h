@@ -5,12 +5,12 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/copy_on_write.h"
+#include "base/containers/copy_on_write.h"
 #include "broker/routing/hash_input.h"
 #include "broker/routing/members.h"
 #include "broker/routing/route_input.h"
 #include "broker/routing/route_scratch.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/persistent_map.h"
+#include "base/containers/persistent_map.h"
 #include "broker/routing/destination.h"
 
 namespace warren::broker {

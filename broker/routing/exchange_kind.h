@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -4,7 +4,7 @@
 #include "broker/routing/destination_set.h"
 #include "broker/routing/route_input.h"
 #include "broker/routing/route_scratch.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

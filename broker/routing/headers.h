@@ -6,12 +6,12 @@
 #include <string>
 
 #include "amqp/packed_table.h"
-#include "base/persistent_map.h"
+#include "base/containers/persistent_map.h"
 #include "broker/routing/destination_set.h"
 #include "broker/routing/header_fields.h"
 #include "broker/routing/route_input.h"
 #include "broker/routing/route_scratch.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/persistent_map.h"
+#include "base/containers/persistent_map.h"
 #include "broker/routing/destination.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

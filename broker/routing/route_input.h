@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "amqp/properties.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

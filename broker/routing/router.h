@@ -17,7 +17,7 @@
 #include "broker/routing/route_input.h"
 #include "broker/routing/route_scratch.h"
 #include "broker/routing/topic.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -6,13 +6,13 @@
 #include <string_view>
 #include <vector>
 
-#include "base/copy_on_write.h"
-#include "base/persistent_map.h"
+#include "base/containers/copy_on_write.h"
+#include "base/containers/persistent_map.h"
 #include "broker/routing/destination_set.h"
 #include "broker/routing/route_input.h"
 #include "broker/routing/route_scratch.h"
 #include "broker/routing/topic_words.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

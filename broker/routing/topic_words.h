@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/containers/persistent_map.h"
 #include "base/identity.h"
-#include "base/persistent_map.h"
 
 namespace warren::broker {
 

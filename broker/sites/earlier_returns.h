@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 #include "standby/site_calls.h"
 
 namespace warren::broker {

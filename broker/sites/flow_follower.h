@@ -15,7 +15,7 @@
 #include "broker/sites/copy_patience.h"
 #include "broker/sites/removal_budget.h"
 #include "broker/sites/site_context.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "standby/receiver.h"
 
 namespace warren::broker {

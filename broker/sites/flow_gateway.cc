@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/queue_type_change.h"
 
 namespace warren::broker {

@@ -14,7 +14,7 @@
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
 #include "broker/sites/site_context.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "standby/send_window.h"
 
 namespace warren::broker {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/sites/request_server.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 
 namespace warren::broker {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/ports/availability.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::broker {

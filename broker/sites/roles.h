@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 #include "standby/formats.h"
 
 namespace warren::broker {

@@ -10,8 +10,8 @@
 
 #include "broker/ports/availability.h"
 #include "broker/sites/earlier_returns.h"
-#include "cluster/catalog/codec.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/codec/codec.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 
 namespace warren::broker {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/callback.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/ports/queue_handle.h"

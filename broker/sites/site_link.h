@@ -10,7 +10,7 @@
 
 #include "base/bytes_chain.h"
 #include "base/identity.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 
 namespace warren::broker {
 

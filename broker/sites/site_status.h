@@ -10,8 +10,8 @@
 
 #include "absl/time/time.h"
 
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/site.h"
 
 namespace warren::broker {
 

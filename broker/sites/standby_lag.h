@@ -8,8 +8,8 @@
 #include "absl/time/time.h"
 
 #include "base/monotonic_time.h"
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/site.h"
 #include "standby/coverage.h"
 
 namespace warren::broker {

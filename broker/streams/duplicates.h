@@ -9,7 +9,7 @@
 
 #include "broker/streams/formats.h"
 #include "broker/streams/recent_values.h"
-#include "queue/producer_table.h"
+#include "queue/machine/producer_table.h"
 
 namespace warren::broker::streams {
 

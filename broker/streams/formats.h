@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/containers/interval_set.h"
 #include "base/identity.h"
-#include "base/interval_set.h"
 #include "broker/ports/stream_handle.h"
 #include "broker/streams/chunk_times.h"
 #include "queue/command.h"

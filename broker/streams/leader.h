@@ -7,7 +7,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "broker/streams/asker.h"
 #include "broker/streams/machine.h"
 

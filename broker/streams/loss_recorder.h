@@ -7,11 +7,11 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "broker/ports/lifetime.h"
 #include "broker/streams/leader.h"
 #include "broker/streams/machine.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 
 namespace warren::broker::streams {
 

@@ -7,7 +7,7 @@
 #include <tuple>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/streams/subscriptions.h"
 #include "formats/stream/chunk.h"

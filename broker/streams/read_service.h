@@ -13,7 +13,7 @@
 #include "broker/streams/asker.h"
 #include "broker/streams/read_share.h"
 #include "broker/streams/segments.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 
 namespace warren::broker::streams {
 

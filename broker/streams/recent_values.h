@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/ports/stream_status.h"
-#include "queue/timed_ids.h"
+#include "queue/machine/timed_ids.h"
 
 namespace warren::broker::streams {
 

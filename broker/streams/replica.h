@@ -9,7 +9,7 @@
 #include "broker/streams/loss_recorder.h"
 #include "broker/streams/machine.h"
 #include "broker/streams/read_service.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 
 namespace warren::broker::streams {
 

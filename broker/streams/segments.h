@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "broker/ports/planted_bug.h"
 #include "broker/streams/formats.h"
 #include "queue/config.h"

@@ -7,8 +7,8 @@
 
 #include "absl/container/btree_map.h"
 
+#include "base/containers/ring.h"
 #include "base/growing_timeout.h"
-#include "base/ring.h"
 #include "broker/streams/caller.h"
 #include "broker/streams/writer.h"
 

@@ -10,7 +10,7 @@
 
 #include "broker/ports/queue_handle.h"
 #include "broker/testing/machine_handles.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 
 namespace warren::broker::testing {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/ports/queue_handle.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "replication/session/dead_letter_sink.h"
 
 namespace warren::broker::testing {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/topology/topology.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/parameters/migration.h"
 
 namespace warren::broker {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/routing/route_scratch.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

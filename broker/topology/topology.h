@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
-#include "base/copy_on_write.h"
-#include "base/persistent_map.h"
+#include "base/containers/copy_on_write.h"
+#include "base/containers/persistent_map.h"
 #include "broker/topology/vhost_view.h"
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {

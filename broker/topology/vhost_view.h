@@ -8,15 +8,15 @@
 #include <vector>
 
 #include "amqp/table.h"
-#include "base/copy_on_write.h"
-#include "base/persistent_array.h"
-#include "base/persistent_map.h"
+#include "base/containers/copy_on_write.h"
+#include "base/containers/persistent_array.h"
+#include "base/containers/persistent_map.h"
 #include "broker/routing/exchange_kind.h"
 #include "broker/routing/route_input.h"
 #include "broker/routing/router.h"
 #include "broker/topology/route_buffer.h"
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "chaos/broker/world.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {

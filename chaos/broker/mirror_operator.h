@@ -8,7 +8,7 @@
 #include "base/rng.h"
 #include "chaos/broker/setup.h"
 #include "chaos/nodes/timeline.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 
 namespace warren::broker_sim {
 

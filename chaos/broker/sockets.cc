@@ -1,4 +1,5 @@
-// The node's end of connections. Does the same as net/socket_connection.cc, without sockets.
+// The node's end of connections. Does the same as net/sockets/socket_connection.cc, without
+// sockets.
 #include <algorithm>
 #include <utility>
 

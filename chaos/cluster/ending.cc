@@ -5,7 +5,7 @@
 #include "chaos/cluster/watched_machine.h"
 #include "chaos/cluster/world.h"
 #include "fmt/format.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 
 namespace warren::cluster_sim {
 namespace {

@@ -7,7 +7,7 @@
 #include "chaos/cluster/world.h"
 #include "fmt/format.h"
 #include "queue/command_codec.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "replication/session/queue_entry.h"
 
 namespace warren::cluster_sim {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "chaos/cluster/timeline.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "raft/types.h"
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 #include "replication/protocol/message.h"
 #include "replication/session/queue_replica.h"
 

@@ -3,7 +3,7 @@
 #include "chaos/cluster/world.h"
 #include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 
 namespace warren::cluster_sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "chaos/crash/entry_book.h"
 #include "raft/recovered.h"
 #include "raft/types.h"

@@ -1,5 +1,5 @@
 // Compares the log in memory with the model of the log on disk.
-#include "replication/log/memory_log.h"
+#include "replication/log/memory/memory_log.h"
 
 #include <algorithm>
 #include <optional>

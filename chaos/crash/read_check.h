@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "base/rng.h"
 #include "chaos/crash/entry_book.h"
 #include "chaos/crash/group_model.h"

@@ -9,7 +9,7 @@
 
 #include "base/bytes_chain.h"
 #include "chaos/cuts/run.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "standby/copied_queue.h"
 #include "standby/head_table.h"
 #include "standby/sender.h"

@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "broker/topology/topology.h"
 #include "chaos/links/setup.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 
 namespace warren::link_sim {
 

@@ -11,8 +11,8 @@
 #include "chaos/links/link_connection.h"
 #include "chaos/links/setup.h"
 #include "federation/provider.h"
-#include "links/link_lease.h"
-#include "links/link_set.h"
+#include "links/supervisor/link_lease.h"
+#include "links/supervisor/link_set.h"
 
 namespace warren::link_sim {
 

@@ -5,7 +5,7 @@
 #include "fmt/format.h"
 #include "raft/codec.h"
 #include "raft/message.h"
-#include "replication/host/fetch_message.h"
+#include "replication/host/group/fetch_message.h"
 #include "replication/protocol/message_codec.h"
 #include "replication/wire/envelope.h"
 

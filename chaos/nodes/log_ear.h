@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "chaos/nodes/setup.h"
 #include "chaos/nodes/timeline.h"
 

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "chaos/seed_runs/draw.h"
-#include "replication/host/relay.h"
+#include "replication/host/shard/relay.h"
 #include "replication/protocol/message_codec.h"
 #include "replication/wire/envelope.h"
 

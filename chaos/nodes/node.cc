@@ -8,7 +8,7 @@
 #include "chaos/nodes/describe.h"
 #include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
-#include "replication/host/machine_clock.h"
+#include "replication/host/threads/machine_clock.h"
 #include "replication/log/disk/testing/simulated_env.h"
 
 namespace warren::node_sim {

@@ -10,19 +10,19 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/rng.h"
 #include "chaos/nodes/log_ear.h"
 #include "chaos/nodes/network.h"
 #include "chaos/nodes/node_owner.h"
 #include "chaos/nodes/timeline.h"
 #include "replication/host/removed_groups.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/liveness/liveness.h"
 #include "replication/log/disk/testing/simulated_disk.h"
 #include "replication/log/log_engine.h"
-#include "replication/log/memory_log.h"
-#include "replication/log/split_log.h"
+#include "replication/log/memory/memory_log.h"
+#include "replication/log/memory/split_log.h"
 #include "rocksdb/env.h"
 
 namespace warren::node_sim {

@@ -4,8 +4,8 @@
 #include "base/status_macros.h"
 #include "chaos/nodes/node.h"
 #include "chaos/seed_runs/draw.h"
-#include "replication/host/entry_reader.h"
 #include "replication/host/group_spec.h"
+#include "replication/host/threads/entry_reader.h"
 
 namespace warren::node_sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "chaos/nodes/setup.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/protocol/state_machine.h"
 
 namespace warren::node_sim {

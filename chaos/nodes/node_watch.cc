@@ -5,7 +5,7 @@
 
 #include "chaos/nodes/node.h"
 #include "fmt/format.h"
-#include "replication/host/machine_clock.h"
+#include "replication/host/threads/machine_clock.h"
 #include "replication/liveness/heartbeat.h"
 #include "replication/wire/envelope.h"
 

@@ -21,9 +21,9 @@
 #include "absl/synchronization/notification.h"
 
 #include "CLI/CLI.hpp"
-#include "base/logging.h"
-#include "base/notification.h"
-#include "base/spdlog_sink.h"
+#include "base/logging/logger.h"
+#include "base/logging/spdlog_sink.h"
+#include "base/threads/notification.h"
 #include "fmt/format.h"
 #include "replication/node.h"
 #include "replication/testing/load.h"

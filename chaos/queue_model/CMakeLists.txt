@@ -19,19 +19,19 @@ warren_library(
     producers.cc
     sessions.cc
     setup.cc
-    shrink.cc
+    program/shrink.cc
     testing/model_subject.cc
-    trial.cc
+    program/trial.cc
   DEPS warren::queue fmt::fmt)
 
 warren_library(
   NAME queue_sim
-  SOURCES machine_subject.cc program.cc
+  SOURCES machine_subject.cc program/program.cc
   DEPS warren::queue_model warren::seed_runs)
 
 warren_program(
   NAME warren-queue-sim
-  SOURCES main.cc
+  SOURCES program/main.cc
   DEPS warren::queue_sim)
 
 warren_test(
@@ -42,6 +42,6 @@ warren_test(
     model_delivering_test.cc
     model_publishing_test.cc
     model_test.cc
-    shrink_test.cc
+    program/shrink_test.cc
   DEPS warren::queue_sim
   TIMEOUT 300)

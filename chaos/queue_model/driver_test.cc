@@ -7,8 +7,8 @@
 #include <string>
 
 #include "chaos/queue_model/describe.h"
+#include "chaos/queue_model/program/trial.h"
 #include "chaos/queue_model/testing/model_subject.h"
-#include "chaos/queue_model/trial.h"
 #include "fmt/format.h"
 
 namespace warren::queue_model {

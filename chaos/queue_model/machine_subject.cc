@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 
 namespace warren::queue_model {
 namespace {

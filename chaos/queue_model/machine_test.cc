@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "chaos/queue_model/program.h"
+#include "chaos/queue_model/program/program.h"
 #include "chaos/seed_runs/planted_search.h"
 #include "queue/planted_bug.h"
 

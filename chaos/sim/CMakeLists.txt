@@ -33,10 +33,10 @@ warren_library(
     oracles/entry_history.cc
     oracles/member_view.cc
     oracles/reads.cc
-    program.cc
+    program/program.cc
     setup.cc
     simulation.cc
-    swarm.cc
+    program/swarm.cc
     through_codec.cc
     workload.cc
     world.cc
@@ -53,7 +53,7 @@ warren_library(
 
 warren_program(
   NAME warren-sim
-  SOURCES main.cc
+  SOURCES program/main.cc
   DEPS warren::sim)
 
 warren_test(
@@ -73,7 +73,7 @@ warren_test(
     oracles/entry_history_test.cc
     oracles/reads_test.cc
     simulation_test.cc
-    swarm_test.cc
+    program/swarm_test.cc
     through_codec_test.cc
   DEPS warren::sim
   TIMEOUT 300)

@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "raft/types.h"
 
 namespace warren::sim {

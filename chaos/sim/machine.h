@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/membership.h"
 #include "raft/snapshot.h"
 #include "raft/term_runs.h"

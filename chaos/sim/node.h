@@ -11,7 +11,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "base/rng.h"
 #include "chaos/sim/boundary.h"
 #include "chaos/sim/disk.h"
@@ -19,7 +19,7 @@
 #include "chaos/sim/message_pool.h"
 #include "chaos/sim/oracles/member_view.h"
 #include "chaos/sim/wakeup.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "raft/event.h"
 #include "raft/output.h"
 

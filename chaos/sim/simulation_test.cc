@@ -8,8 +8,8 @@
 
 #include "chaos/seed_runs/planted_search.h"
 #include "chaos/seed_runs/seed_pool.h"
-#include "chaos/sim/program.h"
-#include "chaos/sim/swarm.h"
+#include "chaos/sim/program/program.h"
+#include "chaos/sim/program/swarm.h"
 #include "raft/planted_bug.h"
 
 namespace warren::sim {

@@ -36,7 +36,7 @@ cluster::AddBinding BindingOf(std::string exchange, const std::string& queue) {
   return add;
 }
 
-// Does not use cluster/catalog/mirror.h, which it checks.
+// Does not use cluster/catalog/standby/copied_definitions.h, which it checks.
 std::set<std::string> List(const cluster::State& state) {
   std::set<std::string> lines;
   for (const auto& [name, user] : state.users()) {

@@ -6,7 +6,7 @@
 #include "base/rng.h"
 #include "chaos/broker/world.h"
 #include "chaos/standby/setup.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::standby_sim {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "chaos/standby/site_user.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::standby_sim {
 

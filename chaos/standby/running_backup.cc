@@ -23,7 +23,7 @@ constexpr Duration kBackupConnectsAfter = Milliseconds(300);
 constexpr Duration kBackupBreaksEvery = Seconds(15);
 constexpr uint64_t kFilesOfSeries = 6;
 
-// Like server/admin/backup_admin.cc.
+// Like server/admin/services/backup_admin.cc.
 std::string ClusterOfBackup(const broker::Topology& topology) {
   std::string cluster;
   for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {

@@ -13,7 +13,7 @@
 #include "cli/backup/recorder.h"
 #include "cli/backup/restore.h"
 #include "cli/backup/verify.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "replication/session/queue_entry.h"
 #include "standby/copied_queue.h"
 

@@ -12,7 +12,7 @@
 #include "cli/backup/crypto.h"
 #include "cli/backup/flow_reader.h"
 #include "cli/backup/replay.h"
-#include "cluster/catalog/federation_name.h"
+#include "cluster/catalog/records/federation_name.h"
 
 namespace warren::backup {
 namespace {

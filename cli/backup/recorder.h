@@ -14,7 +14,7 @@
 #include "cli/backup/earlier_series.h"
 #include "cli/backup/retention.h"
 #include "cli/backup/stream_sharer.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "standby/formats.h"
 
 namespace warren::backup {

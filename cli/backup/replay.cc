@@ -11,7 +11,7 @@
 #include "base/status_macros.h"
 #include "broker/streams/copied_stream.h"
 #include "cli/backup/recorder.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/queue_type_change.h"
 #include "standby/copied_queue.h"
 

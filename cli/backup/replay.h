@@ -13,7 +13,7 @@
 
 #include "cli/backup/flow_reader.h"
 #include "cli/backup/standby_copy.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "standby/copied_queue.h"
 #include "standby/copy.h"
 #include "standby/receiver.h"

@@ -14,7 +14,7 @@
 #include "cli/backup/inventory.h"
 #include "cli/backup/recorder.h"
 #include "cli/backup/verify.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "standby/copy_log.h"
 
 namespace warren::backup {

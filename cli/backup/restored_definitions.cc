@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "cluster/catalog/federation_name.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/link_control.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::backup {

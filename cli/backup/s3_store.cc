@@ -12,9 +12,9 @@
 #include "absl/time/clock.h"
 
 #include "base/clock.h"
-#include "base/percent_encoding.h"
 #include "base/secret.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/backup/crypto.h"
 #include "cli/backup/store.h"
 #include "net/http_client.h"

@@ -13,7 +13,7 @@
 #include "cli/backup/crypto.h"
 #include "cli/backup/recorder.h"
 #include "cli/backup/verify.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "standby/copied_queue.h"
 
 namespace warren::backup {

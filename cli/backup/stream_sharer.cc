@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/coding.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "base/status_macros.h"
 #include "broker/streams/formats.h"
 #include "cli/backup/crypto.h"

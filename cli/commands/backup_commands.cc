@@ -1,4 +1,4 @@
-#include "cli/backup.h"
+#include "cli/commands/backup.h"
 #include "cli/table.h"
 
 namespace warren::cli {

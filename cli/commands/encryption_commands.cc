@@ -4,7 +4,7 @@
 #include "absl/strings/numbers.h"
 
 #include "base/encrypted_value.h"
-#include "base/read_password.h"
+#include "base/process/read_password.h"
 #include "base/status_macros.h"
 #include "cli/building.h"
 #include "cli/table.h"

@@ -7,8 +7,8 @@
 #include "absl/time/time.h"
 
 #include "cli/building.h"
-#include "cli/doctor.h"
-#include "cli/port_probe.h"
+#include "cli/commands/doctor.h"
+#include "cli/connection/port_probe.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
 #include "proto/standby_admin.grpc.pb.h"

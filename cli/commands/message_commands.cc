@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "cli/balance.h"
 #include "cli/building.h"
+#include "cli/commands/balance.h"
 #include "cli/table.h"
 #include "proto/message_admin.grpc.pb.h"
 

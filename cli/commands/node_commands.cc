@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cli/building.h"
 #include "cli/status_json.h"
 #include "cli/status_text.h"

@@ -1,7 +1,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cli/building.h"
-#include "cli/exit_code.h"
+#include "cli/connection/exit_code.h"
 #include "cli/preview.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"

@@ -14,8 +14,8 @@
 #include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
-#include "cli/standby_losses.h"
+#include "base/text/text.h"
+#include "cli/commands/standby_losses.h"
 #include "cli/table.h"
 #include "proto/standby_admin.grpc.pb.h"
 

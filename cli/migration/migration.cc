@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-#include "base/percent_encoding.h"
-#include "base/read_password.h"
+#include "base/process/read_password.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/definitions_upload.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/moved_counts.h"

@@ -12,8 +12,8 @@
 
 #include "base/clock.h"
 #include "base/crc32c.h"
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"

@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/migration/json_fields.h"
 
 namespace warren::cli {

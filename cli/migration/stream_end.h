@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 
+#include "cli/connection/node.h"
 #include "cli/migration/old_cluster.h"
-#include "cli/node.h"
 #include "proto/admin.pb.h"
 
 namespace warren::cli {

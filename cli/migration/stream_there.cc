@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/client/stream.h"
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/stream_end.h"
 #include "protocols/stream/codec.h"

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "cli/migration/compared_definitions.h"
 #include "cli/migration/json_fields.h"
 #include "proto/admin.grpc.pb.h"

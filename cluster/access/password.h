@@ -14,7 +14,7 @@
 
 #include "base/secret.h"
 #include "cluster/catalog/pattern.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -8,8 +8,8 @@
 
 #include "amqp/reply.h"
 #include "cluster/access/pattern_cache.h"
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -4,35 +4,35 @@ warren_library(
   SOURCES
     arguments.cc
     binding_index.cc
-    bindings.cc
+    commands/bindings.cc
     catalog.cc
-    command.cc
-    command_decode.cc
-    command_encode.cc
+    records/command.cc
+    codec/command_decode.cc
+    codec/command_encode.cc
     definition_use.cc
     effective_config.cc
     exchange_arguments.cc
-    exchanges.cc
-    members.cc mirror.cc mirroring.cc site.cc site_codec.cc
-    parameters.cc
+    commands/exchanges.cc
+    commands/members.cc standby/copied_definitions.cc mirroring.cc commands/site.cc codec/site_codec.cc
+    commands/parameters.cc
     pattern.cc
     policies.cc
-    policy_commands.cc
+    commands/policies.cc
     policy_keys.cc
     policy_matches.cc
     queue_type_change.cc
-    queues.cc
-    record_codec.cc
-    records.cc
-    refusals.cc
+    commands/queues.cc
+    codec/record_codec.cc
+    records/records.cc
+    records/refusals.cc
     removing.cc
-    snapshot_codec.cc
+    codec/snapshot_codec.cc
     state.cc
     state_invariants.cc
     state_of.cc
     unfinished_restore.cc
-    users.cc
-    vhosts.cc
+    commands/users.cc
+    commands/vhosts.cc
     without_effect.cc
   APART policy_keys.cc
   DEPS
@@ -49,25 +49,25 @@ warren_test(
   NAME catalog_tests
   SOURCES
     arguments_test.cc
-    bindings_test.cc
+    commands/bindings_test.cc
     catalog_test.cc
-    codec_test.cc
+    codec/codec_test.cc
     definition_use_test.cc
     effective_config_test.cc
-    exchanges_test.cc
-    members_test.cc
-    mirror_test.cc
+    commands/exchanges_test.cc
+    commands/members_test.cc
+    standby/copied_definitions_test.cc
     mirroring_test.cc
     concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc
     policy_matches_test.cc
     queue_type_change_test.cc
-    queues_test.cc
-    site_test.cc
+    commands/queues_test.cc
+    commands/site_test.cc
     unfinished_restore_test.cc
-    users_test.cc
-    vhosts_test.cc
+    commands/users_test.cc
+    commands/vhosts_test.cc
   DEPS warren::catalog warren::catalog_testing warren::test_support)
 
 warren_test(

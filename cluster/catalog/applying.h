@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/outcome.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/outcome.h"
+#include "cluster/catalog/records/refusals.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

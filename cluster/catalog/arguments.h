@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "amqp/table.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/refusals.h"
 #include "queue/types.h"
 #include "replication/protocol/versions.h"
 

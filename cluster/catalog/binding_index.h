@@ -9,7 +9,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/command.h"
-#include "cluster/catalog/outcome.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/records/outcome.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {
@@ -34,7 +34,7 @@ namespace warren::cluster {
 class Catalog {
  public:
   Catalog();
-  // Restores the state of a snapshot: see cluster/catalog/codec.h.
+  // Restores the state of a snapshot: see cluster/catalog/codec/codec.h.
   explicit Catalog(std::unique_ptr<State> state);
   Catalog(Catalog&&) noexcept;
   Catalog& operator=(Catalog&&) noexcept;

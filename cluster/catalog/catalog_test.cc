@@ -5,7 +5,7 @@
 
 #include "gmock/gmock.h"
 
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 
 namespace warren::cluster::testing {

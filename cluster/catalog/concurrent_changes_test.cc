@@ -2,7 +2,7 @@
 #include "gtest/gtest.h"
 
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/numbers.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

@@ -10,7 +10,7 @@
 #include "absl/container/btree_map.h"
 
 #include "cluster/catalog/policy_matches.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 
 #include "base/rng.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/testing/random_command.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "amqp/table.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "queue/config.h"
 
 namespace warren::cluster {

@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "amqp/table.h"
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/refusals.h"
 
 namespace warren::cluster {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "amqp/table.h"
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/refusals.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

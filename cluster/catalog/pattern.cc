@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 
 namespace warren::cluster {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "replication/protocol/versions.h"

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "cluster/catalog/records.h"
-#include "cluster/catalog/refusals.h"
+#include "cluster/catalog/records/records.h"
+#include "cluster/catalog/records/refusals.h"
 
 namespace warren::cluster {
 

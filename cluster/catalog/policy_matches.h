@@ -16,7 +16,7 @@
 
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/policy_keys.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/arguments.h"
 #include "cluster/catalog/policies.h"

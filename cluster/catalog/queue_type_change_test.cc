@@ -4,8 +4,8 @@
 
 #include "gmock/gmock.h"
 
-#include "cluster/catalog/codec.h"
-#include "cluster/catalog/mirror.h"
+#include "cluster/catalog/codec/codec.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "replication/protocol/versions.h"
 

@@ -6,7 +6,7 @@
 #include "absl/functional/function_ref.h"
 
 #include "cluster/catalog/applying.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

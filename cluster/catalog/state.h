@@ -20,7 +20,7 @@
 #include "cluster/catalog/definition_use.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/policy_matches.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

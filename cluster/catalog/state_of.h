@@ -4,7 +4,7 @@
 #include <memory>
 #include <span>
 
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "cluster/catalog/state.h"
 
 namespace warren::cluster {

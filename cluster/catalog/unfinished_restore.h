@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "cluster/access/password.h"
-#include "cluster/catalog/limits.h"
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/limits.h"
+#include "cluster/catalog/records/site.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
 #include "cluster/parameters/json_text.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/access/password.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/definitions/object_reader.h"
 
 namespace warren::cluster {

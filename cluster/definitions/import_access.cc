@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "cluster/definitions/sections.h"
 
 namespace warren::cluster {

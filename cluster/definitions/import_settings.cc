@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 #include "cluster/catalog/without_effect.h"
 #include "cluster/definitions/sections.h"
 #include "cluster/parameters/component.h"

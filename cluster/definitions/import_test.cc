@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 
 namespace warren::cluster {

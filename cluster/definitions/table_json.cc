@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
-#include "base/utf8.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
 #include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/parameters/intended_finding.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/parameter_reader.h"

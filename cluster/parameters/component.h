@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

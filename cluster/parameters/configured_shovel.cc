@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/parameters/parameter_reader.h"
 
 namespace warren::cluster {

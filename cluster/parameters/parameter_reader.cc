@@ -12,7 +12,7 @@
 #include "absl/strings/strip.h"
 
 #include "amqp/uri.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {

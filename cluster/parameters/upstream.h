@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/secret_list.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/parameter_reader.h"
 

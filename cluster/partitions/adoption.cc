@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/mirroring.h"
 
 namespace warren::cluster {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/state.h"
 #include "cluster/partitions/overlay.h"
 #include "cluster/partitions/planted_bug.h"

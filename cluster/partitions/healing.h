@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/catalog/change.h"
+#include "cluster/catalog/records/change.h"
 #include "cluster/catalog/state.h"
 #include "cluster/partitions/adoption.h"
 #include "cluster/partitions/healing_entry.h"

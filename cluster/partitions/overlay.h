@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 
 namespace warren::cluster {
 

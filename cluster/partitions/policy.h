@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::cluster {
 

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "broker/testing/in_memory_broker.h"
-#include "links/link_run.h"
+#include "links/supervisor/link_run.h"
 #include "links/testing/session_connection.h"
 #include "protocols/amqp091/connection.h"
 

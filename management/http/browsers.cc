@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::management {
 namespace {

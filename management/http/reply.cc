@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
-#include "base/utf8.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
 
 namespace warren::management {
 net::HttpResponse Empty(int status) { return {.status = status, .headers = {}, .body = ""}; }

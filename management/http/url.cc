@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_replace.h"
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 
 namespace warren::management {
 

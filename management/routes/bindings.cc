@@ -8,14 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "broker/local_client.h"
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
+#include "management/json/binding_hash.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/binding_hash.h"
-#include "management/routes/queue_rows.h"
 
 namespace warren::management {
 namespace {

@@ -10,9 +10,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 
+#include "management/json/row_json.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/row_json.h"
 #include "operations/clients.h"
 #include "operations/consumers.h"
 #include "operations/stream_clients.h"

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/redrive.h"
 
 namespace warren::management {

@@ -8,14 +8,14 @@
 
 #include "base/crc32c.h"
 #include "base/rabbitmq_version.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/definitions/export.h"
 #include "cluster/definitions/paused_links.h"
 #include "cluster/parameters/json_text.h"
 #include "management/http/reply.h"
+#include "management/json/preview_json.h"
 #include "management/route.h"
-#include "management/routes/preview_json.h"
 #include "operations/preview.h"
 
 namespace warren::management {

@@ -9,9 +9,9 @@
 #include "broker/trace_route.h"
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 
 namespace warren::management {
 namespace {

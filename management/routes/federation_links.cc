@@ -3,10 +3,10 @@
 
 #include "federation/link_data.h"
 #include "federation/link_json.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/parameters.h"
-#include "management/routes/queue_rows.h"
 #include "operations/links.h"
 
 namespace warren::management {

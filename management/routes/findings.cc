@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "management/json/queue_rows.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/diagnosis/diagnose.h"
 
 namespace warren::management {

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/local_client.h"
 #include "cluster/catalog/pattern.h"
+#include "management/json/queue_rows.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/mirrors.h"
 #include "operations/reporter.h"
 

@@ -13,12 +13,12 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
-#include "cluster/catalog/limits.h"
+#include "base/text/text.h"
+#include "cluster/catalog/records/limits.h"
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
 #include "operations/quotas.h"
 

@@ -4,7 +4,7 @@
 #include <boost/json/object.hpp>
 #include <optional>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::management {
 

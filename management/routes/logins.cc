@@ -15,7 +15,7 @@
 #include "auth/backends.h"
 #include "auth/oauth/backend.h"
 #include "auth/oauth/browser_login.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "management/http/reply.h"
 #include "management/login.h"
 #include "management/route.h"

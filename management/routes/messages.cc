@@ -11,7 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "broker/local_client.h"
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "management/json/exchange_types.h"
+#include "management/json/row_json.h"
+#include "management/json/versions.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/exchange_types.h"
-#include "management/routes/row_json.h"
-#include "management/routes/versions.h"
 #include "operations/health.h"
 
 namespace warren::management {

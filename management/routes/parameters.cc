@@ -16,10 +16,10 @@
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/migration.h"
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/limits.h"
-#include "management/routes/queue_rows.h"
 #include "operations/access.h"
 
 namespace warren::management {

@@ -4,7 +4,7 @@
 #include <boost/json/object.hpp>
 #include <string_view>
 
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "management/request.h"
 
 namespace warren::management {

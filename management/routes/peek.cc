@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
+#include "management/json/queue_rows.h"
+#include "management/json/selected_messages.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
-#include "management/routes/selected_messages.h"
 #include "operations/stream_access.h"
 
 namespace warren::management {

@@ -6,9 +6,9 @@
 
 #include "absl/container/flat_hash_map.h"
 
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 
 namespace warren::management {
 

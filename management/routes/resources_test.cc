@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {

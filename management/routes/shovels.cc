@@ -9,10 +9,10 @@
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/shovel.h"
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/parameters.h"
-#include "management/routes/queue_rows.h"
 #include "operations/links.h"
 #include "shovel/shovel_status.h"
 

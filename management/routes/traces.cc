@@ -14,12 +14,12 @@
 #include "absl/strings/strip.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/login.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/access.h"
 #include "operations/tracers.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/access/password.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "management/http/body.h"
+#include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
 #include "operations/reporter.h"
 

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::net {
 

@@ -13,7 +13,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/fair_queue.h"
+#include "base/containers/fair_queue.h"
 #include "net/http/http_handler.h"
 
 namespace warren::net {

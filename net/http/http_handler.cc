@@ -2,7 +2,7 @@
 
 #include "absl/strings/match.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::net {
 

@@ -9,7 +9,7 @@
 #include "base/status_macros.h"
 #include "net/http/http_conversation.h"
 #include "net/loop_thread.h"
-#include "net/socket_shard.h"
+#include "net/sockets/socket_shard.h"
 
 namespace warren::net {
 namespace {

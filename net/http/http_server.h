@@ -9,11 +9,11 @@
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "net/http/http_handler.h"
 #include "net/http/http_limits.h"
-#include "net/listeners.h"
 #include "net/settings.h"
+#include "net/sockets/listeners.h"
 #include "net/tls_context.h"
 
 namespace warren::net {
@@ -21,7 +21,7 @@ namespace warren::net {
 struct HttpServerSettings {
   std::vector<ListenerSettings> listeners;
   HttpLimits limits{};
-  // Refuses connections while this many descriptors are open; see base/descriptor_limit.h.
+  // Refuses connections while this many descriptors are open; see base/process/descriptor_limit.h.
   // An eighth of it also bounds HttpLimits::connections_max.
   uint64_t descriptors_max = UINT64_MAX;
   HttpRefusal refuse = RefuseWithText;

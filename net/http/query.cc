@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 
 namespace warren::net {
 namespace {

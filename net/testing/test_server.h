@@ -12,8 +12,8 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/clock.h"
-#include "net/listeners.h"
 #include "net/loop_thread.h"
+#include "net/sockets/listeners.h"
 
 namespace warren::net {
 

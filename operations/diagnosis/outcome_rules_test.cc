@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "operations/diagnosis/rule.h"
 #include "operations/recent.h"

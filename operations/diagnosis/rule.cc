@@ -12,7 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::operations {
 namespace {

@@ -10,7 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::operations {
 namespace {

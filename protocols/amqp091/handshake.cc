@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/ports/link_extensions.h"
 #include "protocols/amqp091/channel.h"
 #include "protocols/amqp091/connection.h"

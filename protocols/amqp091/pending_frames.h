@@ -8,7 +8,7 @@
 #include "amqp/frame.h"
 #include "amqp/methods.h"
 #include "base/bytes.h"
-#include "base/ring.h"
+#include "base/containers/ring.h"
 #include "broker/limits/vhost_quota.h"
 
 namespace warren::broker::amqp091 {

@@ -7,7 +7,7 @@
 #include "broker/messages/message_position.h"
 #include "broker/testing/in_memory_broker.h"
 #include "protocols/amqp091/testing/test_client.h"
-#include "queue/producer_table.h"
+#include "queue/machine/producer_table.h"
 
 namespace warren::broker::amqp091 {
 namespace {

@@ -1,4 +1,4 @@
-// The settings of STOMP. server/config/keys_stomp.cc describes them.
+// The settings of STOMP. server/config/keys/stomp.cc describes them.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "protocols/stomp/session.h"
 
 namespace warren::broker::stomp {

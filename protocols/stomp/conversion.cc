@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 namespace warren::broker::stomp {
 namespace {

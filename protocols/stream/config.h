@@ -1,4 +1,4 @@
-// The settings of the stream protocol. server/config/keys_stream.cc describes them.
+// The settings of the stream protocol. server/config/keys/stream.cc describes them.
 #pragma once
 
 #include <cstdint>

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 
 namespace warren::queue::testing {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "raft/testing/member.h"
 
 namespace warren::raft::testing {

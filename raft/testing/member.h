@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "raft/testing/builders.h"
 
 namespace warren::raft::testing {

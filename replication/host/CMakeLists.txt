@@ -2,36 +2,36 @@ warren_library(
   NAME host
   SOURCES
     config.cc
-    dispatcher.cc
-    entry_reader.cc
+    threads/dispatcher.cc
+    threads/entry_reader.cc
     entry_sizes.cc
-    fetch_message.cc
-    fetcher.cc
+    group/fetch_message.cc
+    group/fetcher.cc
     removed_groups.cc
-    group.cc
-    group_elections.cc
-    group_kinds.cc group_lost_chunks.cc
-    group_members.cc
-    group_move.cc
-    group_output.cc
-    group_requests.cc
+    group/group.cc
+    group/group_elections.cc
+    group/group_kinds.cc group/group_lost_chunks.cc
+    group/group_members.cc
+    group/group_move.cc
+    group/group_output.cc
+    group/group_requests.cc
     group_spec.cc
-    group_stalled.cc
-    group_time.cc
-    group_upkeep.cc
-    relay.cc
-    request_gate.cc
-    result_table.cc
-    retry_queue.cc
+    group/group_stalled.cc
+    group/group_time.cc
+    group/group_upkeep.cc
+    shard/relay.cc
+    group/request_gate.cc
+    group/result_table.cc
+    shard/retry_queue.cc
     identity.cc
-    group_request_client.cc
-    shard.cc
-    shard_items.cc
-    shard_send.cc
-    shard_thread.cc
-    liveness_monitor.cc
-    machine_clock.cc
-    write_queue.cc
+    shard/group_request_client.cc
+    shard/shard.cc
+    shard/shard_items.cc
+    shard/shard_send.cc
+    threads/shard_thread.cc
+    threads/liveness_monitor.cc
+    threads/machine_clock.cc
+    group/write_queue.cc
   APART group_spec.cc
   DEPS
     warren::base warren::base_logging warren::liveness warren::log warren::log_disk warren::raft
@@ -43,25 +43,25 @@ warren_library(
 warren_test(
   NAME host_tests
   SOURCES
-    append_timer_test.cc
-    election_rate_limiter_test.cc
+    shard/append_timer_test.cc
+    shard/election_rate_limiter_test.cc
     entry_sizes_test.cc
-    fetch_rate_limiter_test.cc
-    fetch_message_test.cc
-    fetcher_test.cc
+    group/fetch_rate_limiter_test.cc
+    group/fetch_message_test.cc
+    group/fetcher_test.cc
     removed_groups_test.cc
     group_spec_test.cc
-    relay_test.cc
-    request_gate_test.cc
-    retry_queue_test.cc
-    election_back_off_test.cc
-    stall_watch_test.cc
+    shard/relay_test.cc
+    group/request_gate_test.cc
+    shard/retry_queue_test.cc
+    group/election_back_off_test.cc
+    group/stall_watch_test.cc
     identity_test.cc
-    group_request_client_test.cc
-    log_clock_test.cc
-    machine_clock_test.cc
-    shard_test.cc
-    liveness_monitor_test.cc
-    work_list_test.cc
-    write_queue_test.cc
+    shard/group_request_client_test.cc
+    group/log_clock_test.cc
+    threads/machine_clock_test.cc
+    shard/shard_test.cc
+    threads/liveness_monitor_test.cc
+    shard/work_list_test.cc
+    group/write_queue_test.cc
   DEPS warren::host warren::log_testing warren::test_support)

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/types.h"
 
 namespace warren::replication {

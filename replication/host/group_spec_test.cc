@@ -5,7 +5,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "replication/host/removed_groups.h"
 #include "replication/transport/hello.h"
 #include "tests/support/status_matchers.h"

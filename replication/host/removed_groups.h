@@ -5,7 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/types.h"
 #include "replication/host/planted_bug.h"
 #include "replication/log/log_store.h"

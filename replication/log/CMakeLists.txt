@@ -20,16 +20,16 @@ warren_library(
     live_segments.cc
     log_engine.cc
     log_store.cc
-    memory_group.cc
-    memory_log.cc
+    memory/memory_group.cc
+    memory/memory_log.cc
     entry_location_index.cc
     recent_entries.cc
     retirement.cc
     segment_writer.cc
     disk_space_monitor.cc
-    split_log.cc
-    stream_directory.cc
-    stream_file_set.cc
+    memory/split_log.cc
+    files/stream_directory.cc
+    files/stream_file_set.cc
     threaded_log.cc
     write_check.cc
   DEPS
@@ -56,9 +56,9 @@ warren_test(
     group_state_test.cc
     group_table_test.cc
     live_segments_test.cc
-    memory_log_test.cc
+    memory/memory_log_test.cc
     entry_location_index_test.cc
     recent_entries_test.cc
-    split_log_test.cc
+    memory/split_log_test.cc
     threaded_log_test.cc
   DEPS warren::log warren::log_testing warren::test_support)

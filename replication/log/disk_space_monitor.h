@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/log/config.h"
 #include "replication/log/disk/file_system.h"
 

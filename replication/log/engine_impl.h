@@ -16,16 +16,16 @@
 #include "absl/synchronization/mutex.h"
 
 #include "replication/log/disk_space_monitor.h"
+#include "replication/log/files/read_plan.h"
+#include "replication/log/files/stream_directory.h"
 #include "replication/log/group_table.h"
 #include "replication/log/live_segments.h"
 #include "replication/log/log_engine.h"
-#include "replication/log/read_plan.h"
 #include "replication/log/recent_entries.h"
 #include "replication/log/retirement.h"
 #include "replication/log/round.h"
 #include "replication/log/segment_writer.h"
 #include "replication/log/store/store.h"
-#include "replication/log/stream_directory.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/watermark_file.h"
 

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/types.h"
 #include "replication/log/wal/types.h"
 

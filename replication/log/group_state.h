@@ -5,15 +5,15 @@
 #include <map>
 #include <optional>
 
-#include "base/interval_set.h"
-#include "base/ring.h"
+#include "base/containers/interval_set.h"
+#include "base/containers/ring.h"
 #include "raft/snapshot.h"
 #include "raft/term_runs.h"
 #include "raft/types.h"
 #include "replication/log/entry_location_index.h"
+#include "replication/log/files/stream_file_set.h"
 #include "replication/log/log_store.h"
 #include "replication/log/store/group_record.h"
-#include "replication/log/stream_file_set.h"
 #include "replication/log/wal/types.h"
 
 namespace warren::log {

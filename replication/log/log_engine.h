@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/log/config.h"
 #include "replication/log/disk/file_system.h"
 #include "replication/log/log_point.h"

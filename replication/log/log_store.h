@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "base/containers/interval_set.h"
 #include "base/histogram.h"
-#include "base/interval_set.h"
 #include "raft/event.h"
 #include "raft/recovered.h"
 #include "raft/snapshot.h"

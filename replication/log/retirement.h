@@ -10,9 +10,9 @@
 
 #include "raft/types.h"
 #include "replication/log/entry_location_index.h"
+#include "replication/log/files/stream_directory.h"
 #include "replication/log/group_state.h"
 #include "replication/log/store/store.h"
-#include "replication/log/stream_directory.h"
 #include "replication/log/wal/planted_bug.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/types.h"

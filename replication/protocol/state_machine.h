@@ -13,7 +13,7 @@
 #include "absl/time/time.h"
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/event.h"
 #include "raft/node_set.h"
 #include "raft/snapshot.h"

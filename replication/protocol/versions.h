@@ -24,7 +24,7 @@ inline constexpr uint32_t kProtocolMirroredQueues = 9;
 inline constexpr uint32_t kProtocolTenants = 10;
 // Queues count how their messages arrive and leave.
 inline constexpr uint32_t kProtocolBalances = 11;
-// The messages of queues and streams have eras: queue/eras.h.
+// The messages of queues and streams have eras: queue/machine/eras.h.
 inline constexpr uint32_t kProtocolEras = 12;
 
 }  // namespace warren::replication

@@ -6,7 +6,7 @@
 
 #include "absl/container/btree_map.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/state_machine.h"
 #include "replication/session/content_reader.h"

@@ -14,8 +14,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "base/ring.h"
-#include "queue/machine.h"
+#include "base/containers/ring.h"
+#include "queue/machine/machine.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/state_machine.h"
 #include "replication/session/content_reader.h"

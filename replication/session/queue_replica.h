@@ -11,10 +11,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "queue/command.h"
 #include "queue/effect.h"
-#include "queue/machine.h"
+#include "queue/machine/machine.h"
 #include "replication/protocol/state_machine.h"
 #include "replication/session/dead_letter_sink.h"
 #include "replication/session/planted_bug.h"

@@ -9,7 +9,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "queue/command.h"
 #include "replication/protocol/message.h"
 

@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "queue/effect.h"
-#include "queue/eras.h"
+#include "queue/machine/eras.h"
 #include "replication/protocol/message.h"
 #include "replication/session/content_reader.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/coding.h"
-#include "replication/host/later_nodes.h"
+#include "replication/host/shard/later_nodes.h"
 
 namespace warren::replication {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/monotonic_time.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/simple/group_client.h"
 #include "replication/simple/simple_call.h"
 

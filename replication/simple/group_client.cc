@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "replication/host/shard_thread.h"
+#include "replication/host/threads/shard_thread.h"
 #include "replication/simple/group_caller.h"
 
 namespace warren::replication {

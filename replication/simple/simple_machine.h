@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "replication/host/group.h"
+#include "replication/host/group/group.h"
 #include "replication/protocol/types.h"
 
 namespace warren::replication {

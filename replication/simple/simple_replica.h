@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/ring.h"
-#include "replication/host/group.h"
+#include "base/containers/ring.h"
+#include "replication/host/group/group.h"
 #include "replication/protocol/state_machine.h"
 #include "replication/simple/client_table.h"
 #include "replication/simple/simple_call.h"

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/containers/interval_set.h"
 #include "base/histogram.h"
-#include "base/interval_set.h"
 #include "base/monotonic_time.h"
-#include "replication/host/shard.h"
+#include "replication/host/shard/shard.h"
 #include "replication/session/session.h"
 
 namespace warren::replication {

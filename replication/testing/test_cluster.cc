@@ -9,8 +9,8 @@
 #include "absl/synchronization/notification.h"
 
 #include "base/check.h"
-#include "base/notification.h"
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
+#include "base/threads/notification.h"
 #include "fmt/format.h"
 
 namespace warren::replication {

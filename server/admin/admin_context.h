@@ -20,10 +20,10 @@
 #include "absl/status/status.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "broker/member_list.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 #include "operations/reporter.h"
 #include "proto/admin.pb.h"
 #include "server/admin/call_audit.h"

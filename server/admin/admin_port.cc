@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "net/listen.h"
+#include "net/sockets/listen.h"
 
 namespace warren::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/grpc/peer_connection_gate.h"
 #include "replication/transport/grpc/tls.h"
 #include "replication/transport/grpc/unauthenticated_connections.h"

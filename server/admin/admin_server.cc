@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "server/admin/services.h"
 #include "standby/formats.h"

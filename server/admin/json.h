@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 
 #include "amqp/table.h"
-#include "cluster/catalog/limits.h"
+#include "cluster/catalog/records/limits.h"
 #include "proto/admin.pb.h"
 
 namespace warren::server {

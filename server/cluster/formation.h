@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "proto/join.pb.h"
 #include "replication/transport/factory.h"
 #include "replication/transport/grpc/options.h"

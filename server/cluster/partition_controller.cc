@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::server {
 namespace {

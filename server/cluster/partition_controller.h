@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "base/clock.h"
-#include "base/logging.h"
-#include "base/mailbox.h"
+#include "base/logging/logger.h"
+#include "base/threads/mailbox.h"
 #include "broker/broker.h"
 #include "broker/partition_handler.h"
 #include "server/cluster/partition_log.h"

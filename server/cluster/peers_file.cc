@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/log/disk/replace_file.h"
 

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/transport.h"
 
 namespace warren::server {

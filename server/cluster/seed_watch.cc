@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/thread_name.h"
-#include "base/timed_wait.h"
+#include "base/threads/thread_name.h"
+#include "base/threads/timed_wait.h"
 #include "broker/lost_nodes.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/recovery_files.h"

@@ -8,28 +8,28 @@ warren_library(
     decoder.cc
     fault.cc
     key.cc
-    keys_access.cc
-    keys_admin.cc
-    keys_backends.cc
-    keys_cluster.cc
-    keys_discovery.cc
-    keys_http.cc
-    keys_ldap.cc
-    keys_limits.cc
-    keys_listeners.cc
-    keys_log.cc
-    keys_management.cc
-    keys_node.cc
-    keys_oauth.cc
-    keys_queues.cc
-    keys_shovels.cc
-    keys_standby.cc
-    keys_statsd.cc
-    keys_stomp.cc
-    keys_stream.cc
+    keys/access.cc
+    keys/admin.cc
+    keys/backends.cc
+    keys/cluster.cc
+    keys/discovery.cc
+    keys/http.cc
+    keys/ldap.cc
+    keys/limits.cc
+    keys/listeners.cc
+    keys/log.cc
+    keys/management.cc
+    keys/node.cc
+    keys/oauth.cc
+    keys/queues.cc
+    keys/shovels.cc
+    keys/standby.cc
+    keys/statsd.cc
+    keys/stomp.cc
+    keys/stream.cc
     protocols.cc
-    keys_tls.cc
-    keys_without_effect.cc
+    keys/tls.cc
+    keys/without_effect.cc
     load.cc
     log_areas.cc
     print.cc
@@ -39,7 +39,7 @@ warren_library(
     settings_in_force.cc
     text_file.cc
     value.cc
-  APART keys_without_effect.cc
+  APART keys/without_effect.cc
   UNOPTIMISED .*
   EXCEPT log_areas.cc protocols.cc  # They run for each log line and each connection.
   DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol

@@ -20,7 +20,7 @@
 #include "auth/ldap/settings.h"
 #include "auth/oauth/settings.h"
 #include "auth/settings.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/secret.h"
 #include "net/client_tls.h"
 #include "net/http/http_limits.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
-#include "base/spelling.h"
+#include "base/text/spelling.h"
 #include "server/config/conf_file.h"
 #include "server/config/key_builder.h"
 

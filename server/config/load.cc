@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-#include "base/data_directory.h"
+#include "base/process/data_directory.h"
 #include "server/config/decoder.h"
 #include "server/config/environment.h"
 #include "server/config/key.h"

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "broker/shard_broker.h"
 #include "protocols/amqp091/connection.h"
 #include "protocols/stomp/connection.h"

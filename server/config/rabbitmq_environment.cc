@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/data_folder_variables.h"
+#include "base/process/data_folder_variables.h"
 #include "server/config/environment.h"
 
 namespace warren::server {

@@ -3,8 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "base/text/percent_encoding.h"
 #include "server/discovery/registry.h"
 #include "server/discovery/reply.h"
 

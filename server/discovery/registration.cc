@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "server/config/value.h"
 
 namespace warren::server {

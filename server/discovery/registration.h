@@ -11,8 +11,8 @@
 
 #include "base/clock.h"
 #include "base/growing_timeout.h"
-#include "base/logging.h"
-#include "base/notification.h"
+#include "base/logging/logger.h"
+#include "base/threads/notification.h"
 #include "cluster/formation/node_report.h"
 #include "server/discovery/registry.h"
 

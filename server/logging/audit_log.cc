@@ -16,9 +16,9 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 #include "server/logging/json_line.h"
 
 namespace warren::server {

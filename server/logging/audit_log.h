@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/events/audit.h"
 #include "server/config/config.h"
 

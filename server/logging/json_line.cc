@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
 #include "fmt/format.h"
 
 namespace warren::server {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 
 namespace warren::server {
 

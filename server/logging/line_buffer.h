@@ -11,7 +11,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 
 namespace warren::server {
 

@@ -12,9 +12,9 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 
-#include "base/blocking_worker.h"
-#include "base/logging.h"
-#include "base/spdlog_sink.h"
+#include "base/logging/logger.h"
+#include "base/logging/spdlog_sink.h"
+#include "base/threads/blocking_worker.h"
 #include "server/config/config.h"
 #include "server/config/log_areas.h"
 #include "server/logging/line_buffer.h"

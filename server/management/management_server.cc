@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "management/http/reply.h"
 #include "management/static_files.h"

@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "management/api.h"
 #include "management/http/path_prefix_handler.h"
 #include "management/live_updates.h"

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "net/http/blocking_handler.h"
 #include "net/http/http_server.h"
 #include "server/config/config.h"

@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "net/testing/certificates.h"
 #include "net/testing/test_client.h"
 #include "tests/support/status_matchers.h"

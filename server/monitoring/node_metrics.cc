@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "broker/limits/memory_in_use.h"
 #include "server/monitoring/balance_metrics.h"
 #include "server/monitoring/diagnosis_metrics.h"

@@ -12,7 +12,7 @@
 
 #include "broker/client_id.h"
 #include "broker/ports/connection_name.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/records.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
 #include "server/monitoring/balance_metrics.h"

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <thread>
 
-#include "base/logging.h"
-#include "base/notification.h"
+#include "base/logging/logger.h"
+#include "base/threads/notification.h"
 #include "server/config/config.h"
 #include "server/monitoring/statsd_lines.h"
 

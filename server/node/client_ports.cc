@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "base/text.h"
-#include "base/thread_name.h"
+#include "base/text/text.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::server {
 namespace {

@@ -9,11 +9,11 @@
 #include <thread>
 #include <vector>
 
-#include "base/notification.h"
+#include "base/threads/notification.h"
 #include "broker/broker.h"
-#include "net/half_open.h"
-#include "net/listeners.h"
-#include "net/socket_shard.h"
+#include "net/sockets/half_open.h"
+#include "net/sockets/listeners.h"
+#include "net/sockets/socket_shard.h"
 #include "server/admin/admin_context.h"
 #include "server/admin/plugin_switches.h"
 #include "server/config/protocols.h"

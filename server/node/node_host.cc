@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "server/admin/certificates.h"
 #include "server/cluster/relay_service.h"
 #include "server/monitoring/node_metrics.h"

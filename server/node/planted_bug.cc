@@ -4,8 +4,8 @@
 #include <thread>
 #include <utility>
 
-#include "base/notification.h"
 #include "base/planted_bug.h"
+#include "base/threads/notification.h"
 #include "broker/access/late_backend.h"
 #include "broker/config.h"
 #include "replication/node.h"

@@ -15,7 +15,7 @@
 #include "gtest/gtest.h"
 
 #include "base/clock.h"
-#include "net/listen.h"
+#include "net/sockets/listen.h"
 #include "net/testing/certificates.h"
 #include "server/config/load.h"
 #include "server/node/server.h"

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "broker/broker.h"
 #include "federation/broker_platform.h"
-#include "links/link_supervisor.h"
+#include "links/supervisor/link_supervisor.h"
 #include "net/tls_context.h"
 #include "server/admin/admin_server.h"
 #include "server/cluster/formation.h"

@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/secret.h"
 #include "server/admin/process_control.h"
 #include "server/config/config.h"

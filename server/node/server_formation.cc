@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/admin/waiting_admin.h"
+#include "server/admin/services/waiting_admin.h"
 #include "server/cluster/new_node.h"
 #include "server/logging/audit_log.h"
 #include "server/node/data_directory.h"

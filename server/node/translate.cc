@@ -16,7 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/control_group.h"
+#include "base/process/control_group.h"
 #include "base/status_macros.h"
 #include "broker/config.h"
 #include "cluster/catalog/pattern.h"

@@ -14,10 +14,10 @@
 #include "absl/strings/str_split.h"
 
 #include "base/clock.h"
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "base/thread_name.h"
-#include "base/timed_wait.h"
+#include "base/threads/thread_name.h"
+#include "base/threads/timed_wait.h"
 #include "proto/site.grpc.pb.h"
 #include "replication/transport/config.h"
 #include "replication/transport/grpc/peer_connection_gate.h"

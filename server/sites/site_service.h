@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "broker/sites/site_host.h"
 #include "server/config/config.h"

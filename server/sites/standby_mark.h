@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 
-#include "cluster/catalog/site.h"
+#include "cluster/catalog/records/site.h"
 #include "server/config/config.h"
 
 namespace warren::server {

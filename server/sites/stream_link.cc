@@ -6,8 +6,8 @@
 #include <thread>
 #include <utility>
 
-#include "base/thread_name.h"
-#include "base/timed_wait.h"
+#include "base/threads/thread_name.h"
+#include "base/threads/timed_wait.h"
 #include "standby/formats.h"
 
 namespace warren::server {

@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "cluster/definitions/export.h"
 #include "cluster/definitions/import.h"
 #include "tests/fuzz/exercise.h"

@@ -18,7 +18,7 @@
 #include "base/crc32c.h"
 #include "raft/codec.h"
 #include "raft/codec_header.h"
-#include "replication/host/fetch_message.h"
+#include "replication/host/group/fetch_message.h"
 #include "replication/host/group_spec.h"
 #include "replication/wire/envelope.h"
 

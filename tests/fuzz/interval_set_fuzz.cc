@@ -9,8 +9,8 @@
 
 #include "base/check.h"
 #include "base/coding.h"
+#include "base/containers/interval_set.h"
 #include "base/crc32c.h"
-#include "base/interval_set.h"
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include "auth/ldap/evaluate.h"
 #include "auth/ldap/term.h"
 #include "base/check.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "cluster/catalog/pattern.h"
 
 namespace warren::auth::ldap {

@@ -10,8 +10,8 @@
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/crc32c.h"
-#include "queue/machine.h"
-#include "queue/queue_image.h"
+#include "queue/machine/machine.h"
+#include "queue/machine/queue_image.h"
 
 namespace warren::queue {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "cluster/catalog/catalog.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 #include "tests/fuzz/exercise.h"
 
 namespace warren::broker {

@@ -8,7 +8,7 @@ warren_library(NAME scenario_runner
     difference.cc
     interaction.cc
     interaction_work.cc
-    isolated.cc
+    program/isolated.cc
     level.cc
     lines.cc
     log_line.cc
@@ -18,9 +18,9 @@ warren_library(NAME scenario_runner
     envelope.cc
     player.cc
     quorum_script.cc
-    report.cc
+    program/report.cc
     script.cc
-    script_files.cc
+    program/script_files.cc
     stored_log.cc
     transcript.cc
     wire_message.cc
@@ -29,7 +29,7 @@ warren_library(NAME scenario_runner
 
 warren_program(NAME warren-scenarios
   UNOPTIMISED
-  SOURCES main.cc
+  SOURCES program/main.cc
   DEPS warren::scenario_runner CLI11::CLI11)
 
 warren_test(NAME scenario_runner_tests
@@ -38,15 +38,15 @@ warren_test(NAME scenario_runner_tests
     describe_test.cc
     difference_test.cc
     interaction_test.cc
-    isolated_test.cc
+    program/isolated_test.cc
     level_test.cc
     lines_test.cc
     log_line_test.cc
     membership_script_test.cc
     envelope_test.cc
     quorum_script_test.cc
-    report_test.cc
-    script_files_test.cc
+    program/report_test.cc
+    program/script_files_test.cc
     script_test.cc
     stored_log_test.cc
     transcript_test.cc

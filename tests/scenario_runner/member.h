@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "tests/scenario_runner/appender.h"
 #include "tests/scenario_runner/envelope.h"
 #include "tests/scenario_runner/stored_log.h"

@@ -5,9 +5,9 @@ include(GNUInstallDirs)
 
 # The headers that other projects may include. The test examples.headers compares docs/embedding.md with them.
 set(WARREN_PUBLIC_HEADERS
-  base/spdlog_sink.h
-  queue/machine.h
-  raft/core.h
+  base/logging/spdlog_sink.h
+  queue/machine/machine.h
+  raft/core/core.h
   replication/node.h
   replication/protocol/state_machine.h
   replication/simple/group_client.h

@@ -59,7 +59,7 @@ class PurityTest(LintTest):
             'std::printf("x");',
             "int fd = socket(1, 2, 3);",
             'const char* home = getenv("HOME");',
-            '#include "base/logging.h"',
+            '#include "base/logging/logger.h"',
             'WARREN_LOG_INFO("x");',
             "thread_local int depth;",
         ):
@@ -121,14 +121,14 @@ class ClocksTest(LintTest):
 
 class IncludesTest(LintTest):
     def test_includes_of_higher_and_equal_layers_are_refused(self):
-        self.assert_fires("base/a.h", '#include "raft/log.h"\n', "includes")
+        self.assert_fires("base/a.h", '#include "raft/core/log.h"\n', "includes")
         self.assert_fires("raft/a.cc", '\n#include "queue/queue.h"\n', "includes", line=2)
         self.assert_fires("replication/log/a.h", '#include "replication/shard.h"\n', "includes")
         self.assert_fires("raft/a.h", '#include "tests/support/x.h"\n', "includes")
 
     def test_includes_of_lower_and_own_layers_are_allowed(self):
-        self.assert_clean("raft/a.h", '#include "base/check.h"\n#include "raft/log.h"\n')
-        self.assert_clean("chaos/sim/a.cc", '#include "raft/log.h"\n#include "absl/a.h"\n')
+        self.assert_clean("raft/a.h", '#include "base/check.h"\n#include "raft/core/log.h"\n')
+        self.assert_clean("chaos/sim/a.cc", '#include "raft/core/log.h"\n#include "absl/a.h"\n')
         self.assert_clean("raft/a_test.cc", '#include "tests/support/x.h"\n')
 
     def test_paths_not_from_the_root_are_refused(self):
@@ -185,20 +185,20 @@ class PermissionsTest(LintTest):
 class CyclesTest(LintTest):
     def test_folders_that_include_each_other(self):
         files = {
-            "raft/core.h": '#include "raft/log/log.h"\n',
+            "raft/core/core.h": '#include "raft/log/log.h"\n',
             "raft/log/log.h": '\n#include "raft/log/disk/file.h"\n',
             "raft/log/disk/file.h": '\n\n#include "raft/types.h"\n',
             "raft/types.h": "",
         }
-        self.assertEqual(self.faults(files), ["raft/core.h:1 [cycles]"])
+        self.assertEqual(self.faults(files), ["raft/core/core.h:1 [cycles]"])
         del files["raft/types.h"]  # Without this file, there is no cycle.
         self.assertEqual(self.faults(files), [])
 
     def test_tests_and_their_helpers_may_cause_cycles(self):
         files = {
-            "raft/core.h": "",
+            "raft/core/core.h": "",
             "raft/core_test.cc": '#include "raft/testing/cluster.h"\n',
-            "raft/testing/cluster.h": '#include "raft/core.h"\n',
+            "raft/testing/cluster.h": '#include "raft/core/core.h"\n',
         }
         self.assertEqual(self.faults(files), [])
 
@@ -276,7 +276,7 @@ class TextTest(LintTest):
 class FeaturesTest(LintTest):
     def row(self, row):
         tests = {
-            "raft/log_test.cc": "TEST(RaftLogTest, Works) {}\n",
+            "raft/core/log_test.cc": "TEST(RaftLogTest, Works) {}\n",
             "tests/CMakeLists.txt": "add_test(NAME dev.door COMMAND x)\nwarren_fuzz(NAME fuzz_a)\n",
         }
         return self.faults({**tests, "docs/features.md": _FEATURES + row + "\n"})

@@ -9,7 +9,7 @@ import re
 import floors
 from tree import Fault, code_only, line_of
 
-_INSTEAD = "use base/timed_wait.h or base/notification.h"
+_INSTEAD = "use base/threads/timed_wait.h or base/threads/notification.h"
 # Forbidden names -> what to use instead.
 _BANNED = {
     r"\b(?:Await|Wait|LockWhen|ReaderLockWhen|WaitForNotification)With(?:Timeout|Deadline)\b": _INSTEAD,
@@ -18,7 +18,7 @@ _BANNED = {
 }
 _MAY = (
     "base/clock",
-    "base/tsan_abseil.cc",  # Annotates Abseil's functions for ThreadSanitizer.
+    "base/threads/tsan_abseil.cc",  # Annotates Abseil's functions for ThreadSanitizer.
     "replication/transport/grpc/event_loop",
 )
 

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 
 #include "base/check.h"
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
 #include "broker/catalog/queue_types.h"
 #include "replication/testing/load.h"
 #include "replication/testing/test_cluster.h"

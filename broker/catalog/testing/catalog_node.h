@@ -8,8 +8,8 @@
 
 #include "broker/catalog/catalog_directory.h"
 #include "broker/catalog/catalog_host.h"
-#include "broker/catalog/catalog_replica_reconciler.h"
 #include "broker/catalog/queue_reconciler.h"
+#include "broker/catalog/replicas/catalog_replica_reconciler.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/ports/metrics.h"
 #include "replication/log/disk/testing/temp_dir.h"

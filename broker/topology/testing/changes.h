@@ -10,8 +10,8 @@
 
 #include "amqp/table.h"
 #include "broker/topology/topology.h"
-#include "cluster/catalog/change.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/records/change.h"
+#include "cluster/catalog/records/records.h"
 
 namespace warren::broker {
 

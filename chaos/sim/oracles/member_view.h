@@ -7,7 +7,7 @@
 
 #include "chaos/sim/disk_image.h"
 #include "fmt/format.h"
-#include "raft/core.h"
+#include "raft/core/core.h"
 #include "raft/membership.h"
 #include "raft/output.h"
 #include "raft/types.h"

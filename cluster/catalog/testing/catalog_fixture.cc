@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "cluster/catalog/codec.h"
+#include "cluster/catalog/codec/codec.h"
 
 namespace warren::cluster::testing {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/rng.h"
-#include "cluster/catalog/command.h"
+#include "cluster/catalog/records/command.h"
 
 namespace warren::cluster::testing {
 

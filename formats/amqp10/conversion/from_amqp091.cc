@@ -9,9 +9,9 @@
 #include "absl/strings/numbers.h"
 
 #include "amqp/wire.h"
-#include "base/percent_encoding.h"
-#include "base/text.h"
-#include "base/utf8.h"
+#include "base/text/percent_encoding.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
 #include "formats/amqp10/conversion/names.h"
 #include "formats/amqp10/sections.h"
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/wire.h"
-#include "base/percent_encoding.h"
+#include "base/text/percent_encoding.h"
 #include "formats/amqp10/conversion/names.h"
 #include "formats/amqp10/conversion/table_writer.h"
 

@@ -1,4 +1,4 @@
-// A replica on a running node stores no new entries; see replication/host/stall_watch.h.
+// A replica on a running node stores no new entries; see replication/host/group/stall_watch.h.
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
 #include "replication/node.h"
 #include "replication/transport/grpc/over_grpc.h"
 

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/spdlog_sink.h"
+#include "base/logging/spdlog_sink.h"
 #include "replication/node.h"
 #include "replication/simple/group_client.h"
 #include "replication/simple/simple_machine.h"

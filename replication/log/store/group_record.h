@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "raft/snapshot.h"
 #include "raft/term_runs.h"
 #include "raft/types.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "replication/log/wal/frame.h"
 #include "replication/log/wal/item.h"
 #include "replication/log/wal/planted_bug.h"

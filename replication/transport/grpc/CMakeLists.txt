@@ -5,13 +5,13 @@ warren_library(
     byte_buffer.cc
     call_cipher.cc
     channel_arguments.cc
-    dialed_socket.cc
+    sockets/dialed_socket.cc
     event_loop.cc
     peer_connection_gate.cc
     grpc_transport.cc
-    host_probe.cc
+    sockets/host_probe.cc
     incoming_stream.cc
-    name_resolver.cc
+    sockets/name_resolver.cc
     outgoing_stream.cc
     outgoing_stream_write.cc
     over_grpc.cc
@@ -47,7 +47,7 @@ warren_test(
     event_loop_test.cc
     peer_connection_gate_test.cc
     grpc_transport_test.cc
-    name_resolver_test.cc
+    sockets/name_resolver_test.cc
     peer_authenticator_test.cc
     peer_secret_test.cc
     reply_holder_test.cc

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 // A function of gRPC that runs its expired timers. Declared in src/core/lib/iomgr/timer_manager.h,
 // which is not installed.

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/check.h"
-#include "base/descriptor_limit.h"
+#include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "replication/transport/grpc/channel_arguments.h"
 

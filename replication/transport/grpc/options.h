@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/config.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/tls_mode.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "replication/transport/grpc/hmac.h"
 
 namespace warren::replication {

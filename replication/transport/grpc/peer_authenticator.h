@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "base/secret.h"
 #include "replication/transport/config.h"
 #include "replication/transport/grpc/call_cipher.h"

@@ -21,7 +21,7 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "base/thread_name.h"
+#include "base/threads/thread_name.h"
 
 namespace warren::replication {
 namespace {

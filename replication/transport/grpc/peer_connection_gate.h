@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/grpc/connection_rate.h"
 #include "replication/transport/grpc/repeated_log_filter.h"
 #include "replication/transport/grpc/unauthenticated_connections.h"
@@ -37,7 +37,8 @@ class PeerConnectionGate {
   struct Options {
     UnauthenticatedConnections* unproven = nullptr;  // Borrowed.
     // If this many descriptors are open, a new connection closes older ones; see
-    // base/descriptor_limit.h. A low value also lowers the number of unauthenticated connections.
+    // base/process/descriptor_limit.h. A low value also lowers the number of unauthenticated
+    // connections.
     uint64_t descriptors_max = UINT64_MAX;
     base::Logger log;
     const base::Clock* clock = nullptr;

@@ -5,7 +5,7 @@
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
 
-#include "replication/transport/grpc/host_probe.h"
+#include "replication/transport/grpc/sockets/host_probe.h"
 #include "replication/transport/grpc/testing/scripted_dns.h"
 #include "replication/transport/grpc/testing/slow_link.h"
 #include "replication/transport/grpc/testing/test_node.h"

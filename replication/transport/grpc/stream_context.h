@@ -7,12 +7,12 @@
 #include <string>
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/config.h"
 #include "replication/transport/grpc/event_loop.h"
-#include "replication/transport/grpc/name_resolver.h"
 #include "replication/transport/grpc/peer_authenticator.h"
 #include "replication/transport/grpc/repeated_log_filter.h"
+#include "replication/transport/grpc/sockets/name_resolver.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/transport.h"
 

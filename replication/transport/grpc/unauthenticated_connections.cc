@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "replication/transport/config.h"
 
 namespace warren::replication {

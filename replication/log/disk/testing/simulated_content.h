@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/interval_set.h"
+#include "base/containers/interval_set.h"
 #include "base/rng.h"
 #include "replication/log/disk/file_system.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "replication/transport/grpc/name_resolver.h"
+#include "replication/transport/grpc/sockets/name_resolver.h"
 
 namespace warren::replication {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/logging.h"
+#include "base/logging/logger.h"
 #include "replication/transport/grpc/grpc_transport.h"
 #include "replication/transport/grpc/peer_authenticator.h"
 #include "replication/transport/grpc/testing/reserved_port.h"

@@ -1,0 +1,168 @@
+#include "cli/commands/standby_losses.h"
+
+#include <set>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+#include "base/status_macros.h"
+#include "cli/columns.h"
+#include "cli/commands/backup.h"
+#include "proto/standby_admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+using SetAsideCopy = admin::v1::StandbyStatus::SetAsideCopy;
+using StandbyStub = admin::v1::StandbyAdmin::Stub;
+
+// An id takes precedence over a name. A name must not span several vhosts.
+absl::Status ChooseByWord(const std::vector<SetAsideCopy>& all, const std::string& word,
+                          std::set<uint64_t>* chosen) {
+  std::set<std::string> vhosts;
+  for (const SetAsideCopy& copy : all) {
+    if (absl::StrCat(copy.id()) != word) continue;
+    chosen->insert(copy.id());
+    return absl::OkStatus();
+  }
+  for (const SetAsideCopy& copy : all) {
+    if (copy.name() != word) continue;
+    chosen->insert(copy.id());
+    vhosts.insert(copy.vhost());
+  }
+  if (vhosts.size() == 1) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      vhosts.empty() ? absl::StrCat("this site has set no copy '", word,
+                                    "' aside; `warrenctl standby status` lists them at each site")
+                     : absl::StrCat("several vhosts have a copy of '", word, "'; add --vhost"));
+}
+
+absl::StatusOr<std::vector<SetAsideCopy>> ChooseCopies(Call& call,
+                                                       const std::vector<std::string>& words) {
+  admin::v1::StandbyStatus status;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Ask(&StandbyStub::GetStandby, admin::v1::StandbyRequest(), &status));
+  if (status.set_aside().empty() && status.peer_set_aside() > 0)
+    return absl::FailedPreconditionError("the other site has the copies; run the command there");
+  std::vector<SetAsideCopy> copies;
+  for (const SetAsideCopy& copy : status.set_aside()) {
+    if (!call.Has("vhost") || copy.vhost() == call.Get("vhost")) copies.push_back(copy);
+  }
+  if (words.empty()) return copies;
+  std::set<uint64_t> chosen;
+  for (const std::string& word : words) WARREN_RETURN_IF_ERROR(ChooseByWord(copies, word, &chosen));
+  std::erase_if(copies,
+                [&chosen](const SetAsideCopy& copy) { return !chosen.contains(copy.id()); });
+  return copies;
+}
+
+// act() returns what it has done, and may update the copy's row.
+absl::Status ForEachCopy(Call& call, const std::vector<std::string>& words,
+                         absl::FunctionRef<absl::StatusOr<std::string>(SetAsideCopy&)> act) {
+  WARREN_ASSIGN_OR_RETURN(std::vector<SetAsideCopy> copies, ChooseCopies(call, words));
+  Output& output = call.output();
+  std::vector<std::string> rows;
+  std::vector<std::string> failures;
+  std::set<std::pair<std::string, std::string>> failed;  // Later copies would change the order.
+  for (SetAsideCopy& copy : copies) {
+    const std::string name = absl::StrCat("copy ", copy.id(), " of queue '", copy.name(),
+                                          "' in vhost '", copy.vhost(), "': ");
+    absl::StatusOr<std::string> done = absl::AbortedError("an earlier copy comes first");
+    if (!failed.contains({copy.vhost(), copy.name()})) done = act(copy);
+    if (!done.ok()) {
+      failed.emplace(copy.vhost(), copy.name());
+      failures.push_back(absl::StrCat(name, done.status().message()));
+      continue;
+    }
+    output.Remark(name + *done);
+    output.Flush();
+    AppendJson(copy, &rows.emplace_back());
+  }
+  if (!output.WritesText()) output.Write(absl::StrCat("[", absl::StrJoin(rows, ","), "]\n"));
+  if (copies.empty()) output.Remark("This site has set no copies aside.");
+  if (call.Has("dry-run")) output.Remark("dry run: nothing was changed");
+  return failures.empty() ? absl::OkStatus()
+                          : absl::FailedPreconditionError(absl::StrJoin(failures, "\n"));
+}
+
+}  // namespace
+
+absl::Status SaveAndRejoin(Call& call) {
+  admin::v1::RejoinPlan plan;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Ask(&StandbyStub::PreviewRejoin, admin::v1::StandbyRequest(), &plan));
+  if (!plan.knows_taken() && !call.Has("force")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the other site has not said yet which messages it has",
+                     plan.problem().empty() ? "" : ": ", plan.problem(),
+                     ". Wait until it is active and connected, or add --force to save all messages "
+                     "of this site"));
+  }
+  for (const auto& queue : plan.doubted()) {
+    call.output().Warn(absl::StrCat("Warren cannot know which messages of queue '", queue.name(),
+                                    "' in vhost '", queue.vhost(),
+                                    "' the other site has: ", queue.why(),
+                                    ". All are saved, so their restore may double some"));
+  }
+  call.output().Remark(absl::StrCat(
+      "This site saves ", plan.knows_taken() ? "the messages that only it has" : "all its messages",
+      " in durable queues. It then deletes all its queues, and becomes the standby."));
+  if (call.Has("dry-run")) {
+    for (const auto& queue : plan.queues()) {
+      call.output().Remark(absl::StrCat("  '", queue.name(), "' in vhost '", queue.vhost(), "': ",
+                                        plan.taken().count(queue.group()) > 0
+                                            ? "the messages after the copied ones"
+                                            : "all messages"));
+    }
+    call.output().Remark("dry run: nothing was saved or changed");
+    return absl::OkStatus();
+  }
+  WARREN_RETURN_IF_ERROR(SaveMessagesOf(call, plan));
+  admin::v1::RejoinRequest request;
+  request.set_epoch(plan.epoch());
+  admin::v1::StandbyReply reply;
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&StandbyStub::Rejoin, request, &reply));
+  call.output().Remark(absl::StrCat(
+      "This cluster is the standby. To add the saved messages to the active site, run `warrenctl "
+      "restore ",
+      call.Get("target"), " --append` there."));
+  return absl::OkStatus();
+}
+
+absl::Status ReturnSetAside(Call& call, const std::vector<std::string>& words) {
+  const bool is_dry_run = call.Has("dry-run");
+  return ForEachCopy(call, words, [&](SetAsideCopy& copy) -> absl::StatusOr<std::string> {
+    admin::v1::SetAsideRequest request;
+    request.set_id(copy.id());
+    request.set_force(call.Has("force"));
+    admin::v1::ReturnedCopy reply;
+    WARREN_RETURN_IF_ERROR(call.node().Ask(
+        is_dry_run ? &StandbyStub::PreviewReturnCopy : &StandbyStub::ReturnCopy, request, &reply));
+    copy.set_messages(reply.messages());
+    copy.set_state(reply.is_exact() ? "lacking" : "unknown");
+    if (!reply.is_exact()) {
+      call.output().Warn(
+          absl::StrCat("Warren cannot know which messages of copy ", copy.id(),
+                       " the active site has, or has delivered; --force returns all"));
+    }
+    return absl::StrCat(reply.messages(), " messages ", is_dry_run ? "would be" : "were",
+                        " returned");
+  });
+}
+
+absl::Status DiscardSetAside(Call& call, const std::vector<std::string>& words) {
+  return ForEachCopy(call, words, [&call](SetAsideCopy& copy) -> absl::StatusOr<std::string> {
+    const std::string what =
+        copy.has_messages() ? absl::StrCat(copy.messages(), " messages") : "all its messages";
+    if (call.Has("dry-run")) return what + " would be deleted";
+    admin::v1::SetAsideRequest request;
+    request.set_id(copy.id());
+    admin::v1::StandbyReply reply;
+    WARREN_RETURN_IF_ERROR(call.node().Ask(&StandbyStub::DiscardCopy, request, &reply));
+    return what + " were deleted";
+  });
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,443 @@
+#include "replication/host/group/group.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/hash/hash.h"
+#include "absl/strings/str_cat.h"
+
+#include "base/check.h"
+#include "base/rng.h"
+#include "base/status_macros.h"
+#include "raft/quorum.h"
+
+namespace warren::replication {
+namespace {
+
+constexpr size_t kReplayBytesPerRead = size_t{1} << 20;  // Bytes per read.
+
+// The seed for election timeouts: different for each member and each start.
+uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
+  return base::Rng(group.value(), node.value()).Fork(incarnation.value()).Next();
+}
+
+// The nanoseconds of the clock are random enough, and a simulation can repeat them. The result has
+// 42 bits, because each chunk of a stream stores it.
+uint64_t NonceOf(GroupId group, const GroupPorts& ports) {
+  const auto now = static_cast<uint64_t>(absl::ToUnixNanos(ports.clock().WallNow()));
+  return base::Rng(now, SeedOf(group, ports.self(), ports.incarnation())).Next() >> 22 | 1;
+}
+
+// A snapshot is sent again after this multiple of fetch_timeout, which doubles each time.
+constexpr int kSnapshotTimeout = 5;
+constexpr uint32_t kSnapshotDoublingsMax = 8;
+
+// Makes the sender ask another member at once.
+Reply NotReadyReply(const Request& request, NodeId leader) {
+  return {.id = request.id,
+          .code = absl::StatusCode::kUnavailable,
+          .text = "this replica is not ready",
+          .leader = leader,
+          .answer = {}};
+}
+
+}  // namespace
+
+Group::Group(GroupId id, const GroupConfig& config, GroupPorts* ports,
+             const MachineFactory& machines, HostBug bug)
+    : id_(id),
+      config_(config),
+      ports_(ports),
+      nonce_(NonceOf(id, *ports)),
+      machines_(machines),
+      bug_(bug),
+      output_(ports->output()) {}
+
+Group::~Group() = default;
+
+// ---- Creation and recovery
+
+absl::StatusOr<std::unique_ptr<Group>> Group::Begin(const GroupSpec& spec,
+                                                    const GroupConfig& config, GroupPorts* ports,
+                                                    const MachineFactory& machines, HostBug bug) {
+  std::unique_ptr<Group> group(new Group(spec.group, config, ports, machines, bug));
+  raft::Recovered first = FirstOf(spec, ports->incarnation());
+  WARREN_RETURN_IF_ERROR(group->RestoreMachine(first.snapshot));
+  group->durability_ = spec.durability;
+  if (spec.durability == Durability::kInMemory) {
+    WARREN_RETURN_IF_ERROR(ports->log().CreateInMemory(spec.group, first, {}));
+  } else {
+    WARREN_RETURN_IF_ERROR(ports->log().Create(spec.group, first, {}));
+  }
+  group->writes_.PushSubmitted({});
+  WARREN_RETURN_IF_ERROR(group->StartCore(std::move(first)));
+  return group;
+}
+
+absl::StatusOr<std::unique_ptr<Group>> Group::BeginEmpty(Empty empty, const GroupConfig& config,
+                                                         GroupPorts* ports,
+                                                         const MachineFactory& machines,
+                                                         HostBug bug) {
+  std::unique_ptr<Group> group(new Group(empty.group, config, ports, machines, bug));
+  raft::Recovered first;
+  first.hard_state.amnesiac = empty.is_amnesiac && !base::IsPlanted<HostBug::kAmnesiacCounted>(bug);
+  first.incarnation = ports->incarnation();
+  WARREN_RETURN_IF_ERROR(ports->log().Create(empty.group, first, {}));
+  group->writes_.PushSubmitted({});
+  WARREN_RETURN_IF_ERROR(group->StartCore(std::move(first)));
+  return group;
+}
+
+absl::StatusOr<std::unique_ptr<Group>> Group::Recover(const log::RecoveredGroup& recovered,
+                                                      const GroupConfig& config, GroupPorts* ports,
+                                                      const MachineFactory& machines, HostBug bug) {
+  std::unique_ptr<Group> group(new Group(recovered.group, config, ports, machines, bug));
+  WARREN_ASSIGN_OR_RETURN(base::IntervalSet missing, group->StillNeeded(recovered));
+  if (missing.empty()) {
+    WARREN_RETURN_IF_ERROR(group->StartWithCompleteLog());
+    return group;
+  }
+  group->Log().Warning("group.repairing", {{"missing", missing.size()}});
+  group->StartFetching(std::move(missing));
+  return group;
+}
+
+// Returns the missing entries that are still needed. Entries that were consumed after the snapshot
+// are also missing after an installation, and possibly no other member can confirm any more that
+// they are dead. So this applies all committed entries to the machine, and returns the missing ones
+// that are still live. The machine keeps this state and can answer the same request of other
+// members.
+absl::StatusOr<base::IntervalSet> Group::StillNeeded(const log::RecoveredGroup& found) {
+  const bool below = found.snapshot != nullptr && !found.missing.empty() &&
+                     *found.missing.Last() <= found.base.id.index.value();
+  if (!below) return found.missing;
+  WARREN_RETURN_IF_ERROR(RestoreMachine(found.snapshot));
+  const raft::Index last = std::min(found.hard_state.commit, found.last.index);
+  for (raft::Index next = applied_.id.index + 1; next <= last; next = applied_.id.index + 1) {
+    const auto entries = ports_->log().Read(id_, next, last, kReplayBytesPerRead);
+    if (!entries.ok()) return found.missing;
+    for (const raft::Entry& entry : *entries) {
+      const bool is_command = entry.type == raft::EntryType::kNormal && !entry.payload.empty();
+      const absl::Status applied = is_command ? ApplyToMachine(entry) : absl::OkStatus();
+      if (!applied.ok()) return applied;
+      applied_ = entry.Head();
+    }
+  }
+  base::IntervalSet needed;
+  for (auto run = found.missing.NextRun(0); run.has_value();
+       run = found.missing.NextRun(run->last + 1)) {
+    for (uint64_t index = run->first; index <= run->last; ++index) {
+      if (machine_->IsLive(raft::Index(index))) needed.InsertRange(index, index);
+    }
+  }
+  return needed;
+}
+
+absl::Status Group::StartCore(raft::Recovered recovered) {
+  raft::Config config = config_.core;
+  config.id = ports_->self();
+  config.seed = SeedOf(id_, config.id, ports_->incarnation());
+  WARREN_ASSIGN_OR_RETURN(raft::Core core, raft::Core::Create(config, std::move(recovered)),
+                          absl::StrCat("group ", id_.value()));
+  core_.emplace(std::move(core));
+  SendCommitIfAwaited();
+  role_ = core_->role();
+  ports_->Touch(id_);
+  return absl::OkStatus();
+}
+
+// The author of a change to the catalog gets an answer when all members have applied it, and
+// consumers read streams on followers. So these followers must learn quickly what is committed. For
+// queues nothing waits for that. A replica that was created by a message learns its kind later.
+void Group::SendCommitIfAwaited() {
+  const bool is_awaited = kind_ == GroupKind::kCatalog || kind_ == GroupKind::kStream;
+  if (core_.has_value() && is_awaited) core_->SendCommitsAtOnce();
+}
+
+// Starts a replica whose log is complete. If reading it reveals new damage, repairs that first.
+absl::Status Group::StartWithCompleteLog() {
+  WARREN_ASSIGN_OR_RETURN(const log::RecoveredGroup found, ports_->log().Describe(id_));
+  raft::Recovered recovered = log::ToRecovered(found);
+  recovered.incarnation = ports_->incarnation();
+  for (raft::Index next = found.base.id.index + 1; next <= found.last.index;) {
+    auto read = ports_->log().Read(id_, next, found.last.index, SIZE_MAX);
+    if (absl::IsDataLoss(read.status())) {
+      auto now = ports_->log().Describe(id_);
+      if (now.ok() && now->missing.NextRun(next.value()).has_value()) {
+        StartFetching(std::move(now->missing));
+        return absl::OkStatus();
+      }
+    }
+    WARREN_ASSIGN_OR_RETURN(std::vector<raft::Entry> entries, std::move(read),
+                            absl::StrCat("group ", id_.value()));
+    next = entries.back().id.index + 1;
+    std::move(entries.begin(), entries.end(), std::back_inserter(recovered.entries));
+  }
+  if (found.snapshot != nullptr) WARREN_RETURN_IF_ERROR(RestoreMachine(found.snapshot));
+  return StartCore(std::move(recovered));
+}
+
+absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
+  WARREN_ASSIGN_OR_RETURN(const KindAndState sealed, OpenState(snapshot->state),
+                          absl::StrCat("group ", id_.value()));
+  if (machine_ == nullptr || kind_ != sealed.kind) {
+    kind_ = sealed.kind;
+    machine_ = machines_(kind_, this);
+    if (machine_ == nullptr) {
+      return UnknownKindError(id_, kind_, self());
+    }
+    SendCommitIfAwaited();
+  }
+  WARREN_RETURN_IF_ERROR(machine_->Restore(sealed.state()), absl::StrCat("group ", id_.value()));
+  WARREN_RETURN_IF_ERROR(RestoreResults(sealed.results.view()),
+                         absl::StrCat("group ", id_.value()));
+  protocol_ = sealed.protocol;
+  copy_version_ = sealed.copy_version;
+  entry_sizes_ = sealed.entry_sizes;
+  entry_bytes_at_snapshot_ = entry_sizes_.bytes();
+  legacy_.reset();
+  if (!sealed.legacy.empty())
+    legacy_ =
+        std::make_unique<std::pair<raft::Index, base::Bytes>>(sealed.legacy_index, sealed.legacy);
+  applied_ = snapshot->last;
+  history_ = sealed.history.empty() ? History(applied_.id.index) : sealed.history;
+  terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;
+  snapshot_at_ = applied_.id.index;
+  live_at_snapshot_ = machine_->LiveBytes();
+  recent_.Clear();
+  recent_bytes_ = bytes_since_snapshot_ = 0;
+  return absl::OkStatus();
+}
+
+void Group::Fail(const absl::Status& why) {
+  if (!fault_.ok()) return;
+  fault_ = why;
+  Log().Error("group.failed", {{"why", why.ToString()}});
+  if (leading_ && machine_ != nullptr) machine_->StopLeading(NodeId());
+  leading_ = false;
+  if (gate_ != nullptr) gate_->EndTerm();
+  StopFetching();
+}
+
+// ---- Events
+
+raft::StepResult Group::Step(const raft::Event& event) {
+  // It would take the votes of the other members, but never store its own.
+  if (std::holds_alternative<raft::Campaign>(event) && IsHung()) {
+    return {.outcome = raft::Outcome::kRefused, .first = {}};
+  }
+  return core_->Step(event);
+}
+
+void Group::OnRaft(const raft::Message& message) {
+  if (!IsRunning()) return;
+  ports_->Touch(id_);
+  if (IsStalled(self()) || IsOutdated()) return ReceiveWhileStalled(message);
+  Step(raft::Received{message});
+  if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
+}
+
+void Group::OnToLeader(NodeId from, SessionMessage message) {
+  auto* const request = std::get_if<Request>(&message);
+  if (machine_ == nullptr || !fault_.ok()) {
+    if (request == nullptr) return;  // A session repeats its commands.
+    return Send(from, request->shard, NotReadyReply(*request, leader()));
+  }
+  ports_->Touch(id_);
+  if (request != nullptr &&
+      (!request->ticket.IsNone() || std::holds_alternative<GetTicket>(request->what))) {
+    return OnTicketRequest(from, std::move(*request));
+  }
+  if (leading_ && request != nullptr && AnswerWithoutMachine(from, *request)) return;
+  machine_->OnMessage(from, leader(), std::move(message));
+}
+
+bool Group::MayLeave(const GroupMembers& members) const {
+  const bool is_member =
+      std::find(members.nodes.begin(), members.nodes.end(), self()) != members.nodes.end();
+  const bool is_idle = writes_.empty() && serving_.empty() && loads_.empty() &&
+                       machine_reads_.empty() && installs_under_way_ == 0;
+  if (is_member || !members.settled || leading_ || !is_idle) return false;
+  if (!core_.has_value()) return true;  // It waits for entries that no member needs to send.
+  // Newer entries come from a leader that has added this node again after the answer.
+  const raft::EntryId last = core_->last();
+  return last.term < members.term || last.index <= members.commit;
+}
+
+void Group::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
+  if (fetcher_ != nullptr && news != NodeNews::kTrusted) {
+    ChangeFetcher([node](Fetcher& fetcher) { fetcher.OnNodeLost(node); });
+  }
+  if (fetcher_ != nullptr) ports_->Touch(id_);
+  if (!IsRunning()) return;
+  ports_->Touch(id_);
+  if (news == NodeNews::kTrusted && leader() == node && std::exchange(suspected_, false)) {
+    Step(raft::LeaderTrusted{});
+  }
+  if (core_->role().role == raft::Role::kLeader && news != NodeNews::kTrusted) {
+    Step(raft::PeerUnreachable{node});
+    std::erase_if(sent_snapshots_, [this, node](const SentSnapshot& sent) {
+      if (sent.peer != node) return false;
+      Step(raft::SnapshotReport{.peer = node, .delivered = false});
+      return true;
+    });
+  }
+  if (leading_) machine_->OnNode(node, news, incarnation);
+}
+
+void Group::WantSnapshot() {
+  wants_snapshot_ = true;
+  ports_->Touch(id_);
+}
+
+void Group::Tick() {
+  if (!IsRunning()) return;
+  const bool idle = core_->role().role == raft::Role::kLeader && writes_.empty();
+  if (base::IsPlanted<HostBug::kLastCommitNeverSent>(bug_) && idle) return;
+  ports_->Touch(id_);
+  const base::MonotonicTime now = ports_->clock().Now();
+  if (++skipped_ticks_ >= TicksPerCoreTick(now) && now >= transfer_until_) TickCore();
+  WatchAmnesia();
+  WatchMembers(now);
+  RepeatEagerCampaign();
+  EndLateSnapshots(now);
+}
+
+// A member acknowledges a snapshot only when it has fetched all entries, which can take any time.
+void Group::EndLateSnapshots(base::MonotonicTime now) {
+  const absl::Duration timeout = config_.fetch_timeout * (kSnapshotTimeout << snapshot_timeouts_);
+  bool is_late = false;
+  std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
+    if (now - sent.at < timeout) return false;
+    for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+      is_late |= peer.node == sent.peer && peer.progress.state == raft::ProgressState::kSnapshot;
+    }
+    Step(raft::SnapshotReport{.peer = sent.peer, .delivered = false});
+    return true;
+  });
+  if (is_late) snapshot_timeouts_ = std::min(snapshot_timeouts_ + 1, kSnapshotDoublingsMax);
+}
+
+void Group::OnDeadline() {
+  if (!leading_) return;
+  ports_->Touch(id_);
+  machine_->OnDeadline();
+}
+
+void Group::OnReach(const raft::NodeSet& reached) {
+  reached_ = reached;
+  if (!IsRunning()) return;
+  const raft::Membership& members = core_->membership();
+  const auto vote = [&reached](NodeId node) { return std::optional<bool>(reached.Contains(node)); };
+  const bool quorum =
+      raft::JointCountVotes(members.voters, members.outgoing, vote) == raft::VoteResult::kWon;
+  if (quorum_ == quorum) return;
+  quorum_ = quorum;
+  ports_->Touch(id_);
+  Step(raft::QuorumReachable{quorum});
+}
+
+// ---- Linearizable reads
+
+void Group::StartRead(raft::ReadId id) {
+  if (!IsRunning()) return;
+  ports_->Touch(id_);
+  Step(raft::ReadRequest{id});
+}
+
+raft::ReadId Group::TakeReadyRead() {
+  raft::ReadId latest;
+  std::erase_if(confirmed_reads_, [&](const raft::ReadReady& read) {
+    if (read.index > applied_.id.index) return false;
+    latest = std::max(latest, read.id);
+    return true;
+  });
+  return latest;
+}
+
+// ---- State
+
+NodeId Group::leader() const { return core_.has_value() ? core_->leader() : NodeId(); }
+
+raft::NodeSet Group::Members() const {
+  if (core_.has_value()) return core_->membership().AllMembers();
+  const auto found = ports_->log().Describe(id_);
+  if (!found.ok() || found->snapshot == nullptr) return {};
+  return found->snapshot->membership.AllMembers();
+}
+
+bool Group::WantsTick() const { return IsRunning() && (core_->WantsTick() || MustHandOver()); }
+
+std::optional<raft::LogTime> Group::NextDeadline() const {
+  return leading_ ? machine_->NextDeadline() : std::nullopt;
+}
+
+GroupView Group::View() const {
+  GroupView view;
+  view.group = id_;
+  view.durability = durability_;
+  view.whole = fetcher_ == nullptr;
+  if (fetcher_ != nullptr) view.missing = fetcher_->missing();
+  view.leads = leading_;
+  if (core_.has_value()) {
+    view.core = core_->GetStatus();
+    // The core learns of a new learner only when its entry is applied.
+    for (const NodeId node : to_promote_) {
+      if (leading_ && !view.core->membership.Contains(node))
+        view.core->peers.push_back({.node = node, .progress = {}});
+    }
+  }
+  if (!fault_.ok()) view.fault = fault_.ToString();
+  return view;
+}
+
+// ---- GroupHandle, for the machine
+
+bool Group::HasRoom() const { return durability_ == Durability::kInMemory || ports_->HasRoom(); }
+
+raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
+  if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
+  if (!HasRoom() || ports_->AwaitsClock()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  std::vector<base::Bytes> bytes;
+  std::vector<uint32_t> crcs;
+  bytes.reserve(payloads.size());
+  crcs.reserve(payloads.size());
+  for (const SealedPayload& payload : payloads) {
+    bytes.push_back(payload.bytes);
+    crcs.push_back(payload.crc);
+  }
+  ports_->Touch(id_);
+  const base::MonotonicTime now = ports_->clock().Now();
+  const raft::LogTime time = base::IsPlanted<HostBug::kWallClockInLog>(bug_)
+                                 ? WallTime()
+                                 : log_clock_.Stamp(now, ports_->ClusterTime());
+  const raft::StepResult result =
+      Step(raft::Propose{.payloads = bytes, .clock = time, .crcs = crcs});
+  if (gate_ != nullptr && gate_->IsWaitingForMachine() && result.outcome == raft::Outcome::kDone) {
+    for (const SealedPayload& payload : payloads) gate_->OnProposed(TicketOf(kind_, payload.bytes));
+  }
+  const bool is_timed = timed_.index != raft::Index();
+  if (!is_timed && result.outcome == raft::Outcome::kDone) {
+    timed_ = {.index = result.first.index, .proposed = now};
+  }
+  return result;
+}
+
+raft::StepResult Group::ProposeAt(const SealedPayload& payload, raft::LogTime time) {
+  if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
+  if (!HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  ports_->Touch(id_);
+  return Step(
+      raft::Propose{.payloads = {&payload.bytes, 1}, .clock = time, .crcs = {&payload.crc, 1}});
+}
+
+void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {
+  if (const auto* const reply = std::get_if<Reply>(&message);
+      reply != nullptr && gate_ != nullptr) {
+    gate_->OnAnswered(to, shard, *reply);
+  }
+  ports_->SendToSession(to, shard, id_, std::move(message));
+}
+
+}  // namespace warren::replication

@@ -1,0 +1,481 @@
+// Group: a replica of one Raft group.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+#include "base/callback.h"
+#include "base/containers/ring.h"
+#include "base/logging/logger.h"
+#include "base/monotonic_time.h"
+#include "raft/core/core.h"
+#include "raft/output.h"
+#include "replication/host/config.h"
+#include "replication/host/entry_sizes.h"
+#include "replication/host/group/election_back_off.h"
+#include "replication/host/group/fetcher.h"
+#include "replication/host/group/group_ports.h"
+#include "replication/host/group/log_clock.h"
+#include "replication/host/group/request_gate.h"
+#include "replication/host/group/stall_watch.h"
+#include "replication/host/group/write_queue.h"
+#include "replication/host/group_spec.h"
+#include "replication/host/planted_bug.h"
+#include "replication/log/log_store.h"
+#include "replication/protocol/history.h"
+#include "replication/protocol/state_machine.h"
+
+namespace warren::replication {
+
+// Creates the state machine for a group of the given kind. Returns null if the kind is unknown.
+using MachineFactory = std::function<std::unique_ptr<StateMachine>(GroupKind kind, Group* group)>;
+// Creates a state machine of one kind, on the group's shard. The group outlives the machine. Most
+// machines use only its GroupHandle.
+using MakeMachineFn = std::function<std::unique_ptr<StateMachine>(Group* group)>;
+
+// The state of a replica, for display.
+struct GroupView {
+  GroupId group;
+  Durability durability = Durability::kOnDisk;
+  bool whole = true;  // False while required entries are missing.
+  uint64_t missing = 0;
+  bool leads = false;
+  std::optional<raft::Status> core;  // Empty until the replica was complete for the first time.
+  std::string fault;                 // Why the replica has stopped; empty if it works.
+};
+
+// Executes the outputs of a Raft core (see raft/output.h) with the node's log and streams, and owns
+// the state machine. States:
+//
+//    mending --(no entry is missing)--> running --(the machine was removed)--> removed
+//       |                                 |
+//       +------------> failed <-----------+   invalid data was read or applied
+//
+// Mending: entries that the snapshot requires are missing, because of damage or an interrupted
+// snapshot installation. The replica takes no part in the group until other members have sent them,
+// because it would make promises about entries that it does not have (docs/decisions/0014). Members
+// see no difference when a running replica installs a snapshot: it acknowledges later entries only
+// when the installation is complete.
+//
+// Thread safety: owned by one shard. Uses only its ports and its machine.
+class Group final : public GroupHandle {
+ public:
+  // Creates a new group. `ports` and `config` must outlive it.
+  static absl::StatusOr<std::unique_ptr<Group>> Begin(const GroupSpec& spec,
+                                                      const GroupConfig& config, GroupPorts* ports,
+                                                      const MachineFactory& machines, HostBug bug);
+  // Creates a replica that other members know but this node does not.
+  struct Empty {
+    GroupId group;
+    bool is_amnesiac = true;  // Required if this node may have had a replica.
+  };
+  static absl::StatusOr<std::unique_ptr<Group>> BeginEmpty(Empty empty, const GroupConfig& config,
+                                                           GroupPorts* ports,
+                                                           const MachineFactory& machines,
+                                                           HostBug bug);
+  static absl::StatusOr<std::unique_ptr<Group>> Recover(const log::RecoveredGroup& recovered,
+                                                        const GroupConfig& config,
+                                                        GroupPorts* ports,
+                                                        const MachineFactory& machines,
+                                                        HostBug bug);
+  ~Group() override;
+
+  // ---- Events. Call Pump() afterwards to execute the results.
+
+  void OnRaft(const raft::Message& message);
+  void OnToLeader(NodeId from, SessionMessage message);
+  void OnFetch(NodeId from, const FetchRequest& request);
+  void OnFetched(NodeId from, FetchAnswer answer);
+  void OnFetchTurn();  // The shard permits one request for missing entries.
+  void OnCompleted();
+  void OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries);
+  void OnNode(NodeId node, NodeNews news, Incarnation incarnation);
+  void WantSnapshot();  // The log can then free the entries that the machine no longer needs.
+  void Tick();
+  void OnDeadline();
+
+  // The nodes that acknowledge this node's heartbeats, including this node.
+  void OnReach(const raft::NodeSet& reached);
+  // Starts an election if this replica is the group's only voter.
+  void LeadIfAlone();
+  // Starts an election if the group has no leader and this replica is a voter.
+  void StandForElection();
+  // Tells the core that the leader's node is suspected. The replica that is first in line starts an
+  // election immediately. The shard calls this when the rate limit permits it or a client waits.
+  void SuspectLeader();
+
+  void Pump();
+  void Flush();  // Call at the end of a pass: the machine sends its collected messages.
+  // Returns whether this replica may be deleted. `members` is the answer of the group's leader. It
+  // must show that this node is not a member, and that elections no longer need it. Returns false
+  // if the group has pending writes, or newer entries than the answer: a leader may have added this
+  // node again.
+  bool MayLeave(const GroupMembers& members) const;
+  // Call before a removed group is destroyed. Notifies all sessions, including those that only wait
+  // for messages.
+  void DeleteSelf();
+
+  // ---- Operations for operators and replica placement
+
+  raft::StepResult TransferLeadership(NodeId to);
+  // Returns kRefused if the group could not elect a leader after the change; try again later.
+  raft::StepResult ChangeMembers(const raft::ConfigChange& change);
+  // Adds a learner, and makes it a voter when it has almost caught up, provided that this member
+  // still leads then, and that the group has fewer than `voters_max` voters. Repeating the call
+  // continues the operation. Learners wait until enough of them are ready to reach `voters_min` in
+  // one change. The limits of the last call apply to all learners.
+  raft::StepResult AddMember(NodeId node, size_t voters_max = SIZE_MAX, size_t voters_min = 0);
+  raft::StepResult RemoveMember(NodeId node);
+  // Moves the log of a group in memory to the disk, so that the group can get further members.
+  // Call it repeatedly, until it returns true.
+  bool MoveToDisk();
+  // For a group with too many amnesiacs to elect a leader: lets this replica vote again, although
+  // the group may then lose entries. Returns false, and does nothing, unless the replica is an
+  // amnesiac that has been without a leader for ten seconds.
+  bool ResumeVoting();
+  // For the permanent loss of a majority. Read raft::GoOnAlone first.
+  raft::StepResult GoOnAlone();
+
+  // ---- Linearizable reads, for the machine of the leader
+
+  // Asks a majority to confirm that this replica still leads (Raft thesis section 6.4). Ids must
+  // increase. The read is lost if the replica stops leading.
+  void StartRead(raft::ReadId id);
+  // Returns the latest read that the machine may now answer from its state, together with all
+  // earlier ones; none if there is no further one. Call it in StateMachine::Flush().
+  raft::ReadId TakeReadyRead();
+
+  // ---- State
+
+  GroupId group() const override { return id_; }
+  NodeId self() const override { return ports_->self(); }
+  raft::LogTime Clock() const override;
+  NodeId leader() const;
+  // Valid if machine() is not null.
+  GroupKind kind() const { return kind_; }
+  Durability durability() const { return durability_; }
+  // According to the local log; also available while mending.
+  raft::NodeSet Members() const override;
+  bool IsStalled(NodeId node) const override { return ports_->connectivity().IsStalled(node); }
+  bool leads() const { return leading_; }
+  const raft::EntryHead& last_applied() const { return applied_; }
+  // Known from the first entry that the machine may have to read, up to last_applied().
+  std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
+  // Up to last_applied(). During StateMachine::Apply(), it includes that entry.
+  const History& history() const { return history_; }
+  // Of a queue or its copy. Snapshots lower the bound, and the caller may do so in between. Entries
+  // from snapshots before kProtocolTenants are missing.
+  EntrySizes& entry_sizes() { return entry_sizes_; }
+  // The highest Ticket::version of the applied requests.
+  uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
+  // The time from proposing to applying a recent entry, measured while this member led.
+  absl::Duration commit_time() const { return commit_time_; }
+  // The members that do not catch up, or whose disks hang; empty unless this replica leads.
+  raft::NodeSet stalled() const;
+  // Returns whether the node's disk hangs, and a majority of the voters has much faster ones. The
+  // group then does without that member.
+  bool Avoids(NodeId node) const;
+  // Returns whether this replica leads although its group does better without it.
+  bool MustHandOver() const;
+  // Returns whether the disk hangs, and this replica of the catalog cannot follow in memory either.
+  // It then stays outdated until it has applied all entries that it knows to be committed.
+  bool IsOutdated() const;
+  bool WantsTick() const;
+  std::optional<raft::LogTime> NextDeadline() const;
+  std::optional<base::MonotonicTime> NextPump() const;  // When Pump() is due without an event.
+  size_t waiting_bytes() const { return writes_.waiting_bytes(); }
+  bool IsStuck() const { return writes_.IsStuck(); }
+  bool IsRunning() const { return core_.has_value() && fault_.ok(); }
+  // Returns false while this replica is mending or installs a snapshot. The repair of a running
+  // replica does not count: only reads of the damaged entries wait for it.
+  bool IsComplete() const {
+    return core_.has_value() && installing_ == nullptr && installs_under_way_ == 0;
+  }
+  // The entries of a stream that no member has any more, as far as this replica has noticed them
+  // since its start. They are read as entries without a payload.
+  const base::IntervalSet& lost() const { return lost_; }
+  // Returns the entries that were lost, and whose file was back at the start of this node.
+  base::IntervalSet ReturnedEntries() const;
+  bool IsRemoved() const { return removed_; }
+  GroupView View() const;
+  base::Logger Log() const { return ports_->LoggerOf(id_); }
+  const raft::Core* core() const { return core_.has_value() ? &*core_ : nullptr; }
+  const StateMachine* machine() const { return machine_.get(); }
+  // Call GroupPorts::Touch() after changing the machine.
+  StateMachine* machine() { return machine_.get(); }
+
+  // ---- GroupHandle, for the machine
+
+  bool TakesMessages() const override { return ports_->TakesMessages(); }
+  std::optional<Times> ReadTimes() const override;
+  uint32_t protocol() const override { return ports_->protocol(); }
+  uint64_t nonce() const override { return nonce_; }
+  raft::StepResult Propose(std::span<const SealedPayload> payloads) override;
+  // Proposes an entry with this time instead of the current one, or with the time of the previous
+  // entry if that is later.
+  raft::StepResult ProposeAt(const SealedPayload& payload, raft::LogTime time);
+  void Read(uint64_t tag, std::vector<raft::Index> indexes) override;
+  uint64_t EntryBytesMax(raft::Index index) const override { return entry_sizes_.BoundOf(index); }
+  // Like Read(), for consecutive entries: at least one, and about `bytes_max` bytes at most.
+  void ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max);
+  // The same for any caller. `done` is not called if the group fails or is destroyed before.
+  using ReadFn = base::Callback<void(absl::StatusOr<std::vector<raft::Entry>>)>;
+  void ReadRange(raft::Index first, raft::Index last, size_t bytes_max, ReadFn done);
+  void Send(NodeId to, ShardNo shard, SessionMessage message) override;
+  void Removed() override { removed_ = true; }
+  // Call in StateMachine::Apply(). When that returns, a machine of this kind replaces the caller,
+  // and gets all later entries. `legacy` describes the entries before this one.
+  void Become(GroupKind kind, std::string state, base::Bytes legacy = {});
+  // Returns the legacy if Become() was called at this entry, until a snapshot needs no earlier one.
+  // Otherwise it is empty. Only the first snapshots store it, so a later restart forgets it.
+  base::Bytes LegacyAt(raft::Index index) const;
+  // Returns whether a queue, a stream or a copy has this entry for the request BecomeCopy.
+  static bool IsBecomeCopy(const raft::Entry& entry) {
+    return !entry.payload.empty() && static_cast<uint8_t>(entry.payload.data()[0]) == kBecomeCopy;
+  }
+
+ private:
+  Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineFactory& machines,
+        HostBug bug);
+
+  // group.cc: creation, recovery and events.
+  absl::Status StartCore(raft::Recovered recovered);
+  absl::Status StartWithCompleteLog();
+  void SendCommitIfAwaited();
+  absl::StatusOr<base::IntervalSet> StillNeeded(const log::RecoveredGroup& found);
+  absl::Status RestoreMachine(const raft::SnapshotRef& snapshot);
+  void Fail(const absl::Status& why);
+  raft::StepResult Step(const raft::Event& event);
+  void EndLateSnapshots(base::MonotonicTime now);
+  raft::LogTime WallTime() const;
+  bool HasRoom() const;
+  void StartLogClock();
+
+  // group_members.cc: changes of members, and recovery by an operator.
+  void MaybePromote();
+  bool PreventsElections(const raft::ConfigChange& change) const;
+  void WatchAmnesia();
+  void WatchMembers(base::MonotonicTime now);
+
+  // group_move.cc: from memory to disk.
+  enum class Move : uint8_t { kNone, kBetweenWrites, kWriting };
+  absl::Status BeginMove();
+  absl::Status ContinueMove();
+
+  // group_requests.cc: requests with tickets, and questions that need no machine.
+  bool AnswerWithoutMachine(NodeId asker, const Request& request);
+  RequestGate& Gate();
+  void OnTicketRequest(NodeId from, Request request);
+  std::string EncodeResults() const;
+  absl::Status RestoreResults(std::string_view bytes);
+
+  // group_kinds.cc: the change between a queue or stream and a copy.
+  static constexpr uint8_t kBecomeCopy = 0xF9;  // The first byte of its entry.
+  bool CanBeCopy() const {
+    return kind_ == GroupKind::kQueue || kind_ == GroupKind::kStream || IsCopy(kind_);
+  }
+  absl::Status OnBecomeCopy(const BecomeCopy& request);
+  absl::Status ApplyBecomeCopy(const raft::Entry& entry);
+  absl::Status ChangeKind(GroupKind kind);
+
+  // group_stalled.cc: members whose disks hang.
+  bool HasFasterMajority(uint32_t than_seconds) const;
+  bool IsHung() const;
+  void HandOver();
+  bool RefusesEntries() const;
+  void ReceiveWhileStalled(const raft::Message& message);
+  void AnnounceCommit();
+  void OnCommitAnnounced(const raft::Message& message);
+  bool LacksAnnounced() const;
+  void AskForCommitted();
+  void OnCommittedFetched(FetchAnswer answer);
+  bool CanReplaceUnwritten() const;
+  bool IsFull() const;
+  bool MustReplaceUnwritten() const;
+  void ReplaceUnwritten(const raft::SnapshotRef& snapshot);
+
+  // group_elections.cc: when a member stands for election.
+  uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
+  void TickCore();
+  void RepeatEagerCampaign();
+  void CampaignIfAhead(const raft::Message& message);
+
+  // group_output.cc: execution of the core's outputs.
+  void Leave();
+  void Perform();
+  void Store();
+  std::vector<std::vector<raft::Entry>> CutToSize(std::vector<raft::Entry> entries) const;
+  void SendNow();
+  void Post(raft::Message& message);
+  void Apply();
+  absl::Status ApplyToMachine(const raft::Entry& entry);
+  void ApplyConfig(const raft::Entry& entry);
+  void Submit();
+  void Release();
+  void FinishInstall(const PendingWrite& write);
+  void StartOrStopLeading();
+
+  // group_upkeep.cc: snapshots, memory and missing entries.
+  void MaybeSnapshot();
+  bool HoldsMuchDead() const;
+  raft::SnapshotRef TakeSnapshot();  // Returns null if the state is too large.
+  void StoreSnapshot(raft::SnapshotRef snapshot);
+  void TrimMemory();
+  void StartFetching(base::IntervalSet missing);
+  void StopFetching();
+  void PollFetches();
+  void ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change);
+  void OnNothingMissing();
+  void RepeatFailedReads();
+  void MaybeAcceptLoss();
+  absl::Status AcceptLoss(const log::RecoveredGroup& found);
+  void ServeNext(uint64_t number);
+  void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
+  void AnswerFetch(uint64_t number);
+  void OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
+  void OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Entry>>& entries);
+  bool Repairs(uint64_t number, const absl::Status& status);
+  bool StartRepair(const absl::Status& status);
+
+  // group_lost_chunks.cc: entries of a stream that no member has.
+  static bool IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self);
+  static bool IsReplacement(const raft::Entry& entry);
+  bool HoldsStream() const;
+  void MaybeSkipLostChunks();
+  void ReplaceLostChunks(const base::IntervalSet& indexes, const raft::TermRuns& terms);
+  void NoteReplacements(std::span<const raft::Entry> entries);
+
+  const GroupId id_;
+  const GroupConfig& config_;
+  GroupPorts* const ports_;
+  const uint64_t nonce_;
+  const MachineFactory& machines_;
+  const HostBug bug_;
+
+  std::optional<raft::Core> core_;
+  // Shared by all groups of the shard; contains data of this group only during Pump().
+  raft::Output& output_;
+  std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
+  GroupKind kind_ = GroupKind::kQueue;
+  std::unique_ptr<std::pair<GroupKind, std::string>> successor_;  // Only during Apply().
+  std::unique_ptr<std::pair<raft::Index, base::Bytes>> legacy_;
+  uint64_t copy_version_ = 0;    // The highest BecomeCopy::version that was applied.
+  raft::Term copy_proposed_in_;  // Until such an entry is applied.
+  Durability durability_ = Durability::kOnDisk;
+  Move move_ = Move::kNone;
+  uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
+  raft::EntryHead applied_;  // The last entry that the machine has applied.
+  raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.
+  History history_;
+  EntrySizes entry_sizes_;
+  absl::Status fault_;
+  bool removed_ = false;
+
+  std::unique_ptr<RequestGate> gate_;  // Null until the group has seen a ticket.
+
+  WriteQueue writes_;
+  std::unique_ptr<Fetcher> fetcher_;     // Null if nothing is missing.
+  base::MonotonicTime report_fetch_at_;  // When its progress is logged next.
+  base::IntervalSet lost_;
+  raft::SnapshotRef installing_;     // Stored, but still incomplete.
+  uint32_t installs_under_way_ = 0;  // Not stored yet.
+  struct PendingFetch {              // A request of another member; its entries are being read.
+    NodeId from;
+    uint64_t bytes_max = 0;
+    size_t bytes = 0;
+    base::MonotonicTime answer_by;
+    FetchAnswer answer;
+    base::IntervalSet unread;
+  };
+  std::map<uint64_t, PendingFetch> serving_;
+  std::map<uint64_t, raft::LoadRequest> loads_;
+  struct MachineRead {
+    uint64_t tag = 0;
+    std::vector<raft::Index> indexes;  // For a range: its first and last entry.
+    std::optional<size_t> bytes_max;   // Set for a range.
+    ReadFn done = nullptr;             // Null: the result is for the machine.
+  };
+  void StartMachineRead(uint64_t number, const MachineRead& read);
+  std::map<uint64_t, MachineRead> machine_reads_;
+  // Reads of both kinds that failed; repeated when missing entries have arrived.
+  std::vector<uint64_t> after_repair_;
+  uint64_t next_read_ = 1;
+  std::vector<raft::ReadReady> confirmed_reads_;  // Until TakeReadyRead() returns them.
+
+  LogClock log_clock_;  // Used while this replica leads.
+  struct TimedEntry {
+    raft::Index index;  // 0: none is being timed.
+    base::MonotonicTime proposed;
+  };
+  TimedEntry timed_;
+  absl::Duration commit_time_;
+  raft::RoleState role_;
+  bool leading_ = false;    // The machine has been told that this replica leads.
+  raft::Term lead_term_;    // The last term in which this replica led.
+  raft::Index lead_from_;   // The machine serves clients when it has applied this entry.
+  bool suspected_ = false;  // The leader is suspected.
+  bool has_known_leader_ = false;
+  bool has_lost_leader_ = false;  // It campaigns, and not because a leader has asked it to.
+  // Remaining ticks with a short election timeout, if this replica is first in line to lead.
+  uint32_t eager_ticks_ = 0;
+  ElectionBackOff back_off_;
+  uint32_t skipped_ticks_ = 0;
+  base::MonotonicTime transfer_until_;  // A transfer of the leadership does not time out before.
+  StallWatch stall_watch_;
+  base::MonotonicTime watch_members_at_;
+  // While the disk hangs, a replica of the catalog fetches the committed entries that it lacks.
+  struct Lag {
+    NodeId source;
+    raft::Index commit;         // As the source has announced it,
+    raft::Term term;            // in this term.
+    raft::Index applied;        // This replica's position,
+    base::MonotonicTime since;  // and when it has got there.
+    uint64_t request = 0;       // The number of the last fetch.
+    base::MonotonicTime ask_at;
+    bool is_outdated = false;
+  };
+  std::unique_ptr<Lag> lag_;
+  struct LeaderlessAmnesia {
+    base::MonotonicTime since;
+    bool is_reported = false;
+  };
+  std::optional<LeaderlessAmnesia> leaderless_amnesia_;
+  std::optional<bool> quorum_;  // The last value passed to the core.
+  raft::NodeSet reached_;
+  raft::NodeSet to_promote_;  // Learners that will become voters.
+  size_t voters_max_ = SIZE_MAX;
+  size_t voters_min_ = 0;
+  struct SentSnapshot {
+    NodeId peer;
+    base::MonotonicTime at;
+  };
+  std::vector<SentSnapshot> sent_snapshots_;  // At most one for each peer.
+  uint32_t snapshot_timeouts_ = 0;            // Since all members were last up to date.
+
+  struct Recent {  // Sizes of applied entries, for managing memory and snapshots.
+    raft::Index index;
+    size_t bytes = 0;
+  };
+  base::Ring<Recent> recent_;
+  size_t recent_bytes_ = 0;
+  raft::Index snapshot_at_;               // The latest snapshot, durable or being written.
+  size_t bytes_since_snapshot_ = 0;       // Bytes applied since then.
+  size_t state_bytes_ = 0;                // Size of the latest snapshot's state.
+  uint64_t live_at_snapshot_ = 0;         // Live bytes at that time.
+  uint64_t entry_bytes_at_snapshot_ = 0;  // Of entry_sizes_ at that time.
+  // Whether StateMachine::HasClaims() was true at that time; for a group in memory.
+  bool claims_at_snapshot_ = false;
+  bool wants_snapshot_ = false;  // Take a snapshot regardless of the limits.
+};
+
+}  // namespace warren::replication

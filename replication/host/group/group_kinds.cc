@@ -1,0 +1,71 @@
+// Group: a copy becomes a queue or stream, or the other way round. The entries stay where they are.
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/coding.h"
+#include "base/crc32c.h"
+#include "base/status_macros.h"
+#include "replication/host/group/group.h"
+
+namespace warren::replication {
+
+void Group::Become(GroupKind kind, std::string state, base::Bytes legacy) {
+  successor_ = std::make_unique<std::pair<GroupKind, std::string>>(kind, std::move(state));
+  legacy_.reset();
+  if (legacy.empty()) return;
+  legacy_ = std::make_unique<std::pair<raft::Index, base::Bytes>>(applied_.id.index + 1,
+                                                                  std::move(legacy));
+}
+
+base::Bytes Group::LegacyAt(raft::Index index) const {
+  return legacy_ != nullptr && legacy_->first == index ? legacy_->second : base::Bytes();
+}
+
+// RESOURCE_EXHAUSTED makes the sender ask again.
+absl::Status Group::OnBecomeCopy(const BecomeCopy& request) {
+  if (!CanBeCopy() || durability_ != Durability::kOnDisk)
+    return absl::InvalidArgumentError("the group is no durable queue or stream");
+  if (request.version <= copy_version_) return absl::OkStatus();
+  if (copy_proposed_in_ != core_->term()) {
+    base::BytesBuilder entry;
+    base::PutFixed8(&entry, kBecomeCopy);
+    base::PutVarint64(&entry, request.version);
+    entry.Append(request.note.view());
+    SealedPayload payload{.bytes = entry.Freeze()};
+    payload.crc = base::Crc32c(payload.bytes.view());
+    // The next entries have the times of their source, which may be earlier than the current one.
+    if (ProposeAt(payload, raft::LogTime()).outcome == raft::Outcome::kDone)
+      copy_proposed_in_ = core_->term();
+  }
+  return absl::ResourceExhaustedError("the group is becoming a copy");
+}
+
+absl::Status Group::ApplyBecomeCopy(const raft::Entry& entry) {
+  base::Reader reader(entry.payload.view().substr(1));
+  const uint64_t version = reader.Varint64().value_or(0);
+  copy_proposed_in_ = {};
+  if (version <= copy_version_) return absl::OkStatus();
+  copy_version_ = version;
+  if (IsCopy(kind_)) return absl::OkStatus();
+  const std::string state = machine_->TakeImage().state;
+  legacy_.reset();
+  WARREN_RETURN_IF_ERROR(
+      ChangeKind(kind_ == GroupKind::kStream ? GroupKind::kStreamCopy : GroupKind::kQueueCopy));
+  return machine_->Succeed(state, base::Bytes::Copy(reader.rest()), entry.id.index);
+}
+
+// The caller gives the new machine its state.
+absl::Status Group::ChangeKind(GroupKind kind) {
+  // StartOrStopLeading() tells the new machine.
+  if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
+  std::erase_if(machine_reads_, [](const auto& read) { return read.second.done == nullptr; });
+  kind_ = kind;
+  machine_ = machines_(kind_, this);
+  if (machine_ == nullptr) return UnknownKindError(id_, kind_, self());
+  SendCommitIfAwaited();
+  wants_snapshot_ = true;
+  return absl::OkStatus();
+}
+
+}  // namespace warren::replication

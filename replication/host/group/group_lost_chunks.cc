@@ -1,0 +1,95 @@
+// Group: entries of a stream that no member has any more. The state of a stream does not depend on
+// the entries below its snapshot, so entries without a payload replace them. Consumers skip those.
+#include <utility>
+#include <vector>
+
+#include "replication/host/group/group.h"
+
+namespace warren::replication {
+namespace {
+
+constexpr uint64_t kReplacementsPerPassMax = 65'536;
+
+}  // namespace
+
+// Learners of a stream get their entries from its voters, so they cannot repair the only one.
+bool Group::IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self) {
+  return kind == GroupKind::kStream && members.AllVoters() == raft::NodeSet{self};
+}
+
+// May also hold for the first entry of a group's first leader.
+bool Group::IsReplacement(const raft::Entry& entry) {
+  return entry.payload.empty() && entry.time == raft::LogTime();
+}
+
+bool Group::HoldsStream() const {
+  if (installing_ != nullptr) return KindOfState(installing_->state) == GroupKind::kStream;
+  if (machine_ != nullptr) return kind_ == GroupKind::kStream;
+  const auto found = ports_->log().Describe(id_);
+  return found.ok() && found->snapshot != nullptr &&
+         KindOfState(found->snapshot->state) == GroupKind::kStream;
+}
+
+// Needs an answer of each member, however long that takes: a silent one may have the only copy.
+// Earlier versions give the same answer if they have no replica, or if a read fails only once.
+void Group::MaybeSkipLostChunks() {
+  if (fetcher_ == nullptr || !fault_.ok() || writes_.IsStuck() || installs_under_way_ > 0) return;
+  if (fetcher_->under_way() > 0 || protocol() < kProtocolUpgradingMachines || !HoldsStream())
+    return;
+  raft::NodeSet others = installing_ != nullptr ? installing_->membership.AllMembers() : Members();
+  others.Erase(self());
+  fetcher_->AddSources(others);
+  base::IntervalSet lost = fetcher_->LackedBy(others);
+  if (lost.empty()) return;
+  const auto found = ports_->log().Describe(id_);
+  if (!found.ok()) return Fail(found.status());
+  // A restart would apply the entries above the snapshot again.
+  const uint64_t above = found->base.id.index.value() + 1;
+  if (lost.EraseRange(above, base::IntervalSet::kPositionMax) > 0) wants_snapshot_ = true;
+  if (const auto later = lost.Select(kReplacementsPerPassMax)) lost.EraseRange(*later, above);
+  fetcher_->GiveUp(lost);
+  base::IntervalSet needed = lost;
+  needed.IntersectWith(found->missing);
+  needed.IntersectWith(found->live);
+  lost.Subtract(needed);
+  fetcher_->OnStored(lost);
+  ReplaceLostChunks(needed, found->terms);
+}
+
+void Group::ReplaceLostChunks(const base::IntervalSet& indexes, const raft::TermRuns& terms) {
+  if (indexes.empty()) return;
+  Log().Error(
+      "group.entries_lost",
+      {{"entries", indexes.size()}, {"first", *indexes.First()}, {"last", *indexes.Last()}});
+  lost_.UnionWith(indexes);
+  std::vector<raft::Entry> entries;
+  for (const base::IntervalSet::Run& run : indexes.Runs()) {
+    for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
+      entries.push_back({.id = {.index = at, .term = *terms.TermAt(at)},
+                         .time = {},
+                         .type = raft::EntryType::kNormal,
+                         .payload = {}});
+    }
+  }
+  for (std::vector<raft::Entry>& piece : CutToSize(std::move(entries))) {
+    PendingWrite pending;
+    pending.write.group = id_;
+    for (const raft::Entry& entry : piece) pending.fetched.Insert(entry.id.index.value());
+    pending.write.bodies = std::move(piece);
+    writes_.Push(std::move(pending));
+  }
+  Submit();
+}
+
+base::IntervalSet Group::ReturnedEntries() const {
+  auto found = ports_->log().Describe(id_);
+  return found.ok() ? std::move(found->returned) : base::IntervalSet();
+}
+
+void Group::NoteReplacements(std::span<const raft::Entry> entries) {
+  for (const raft::Entry& entry : entries) {
+    if (IsReplacement(entry)) lost_.Insert(entry.id.index.value());
+  }
+}
+
+}  // namespace warren::replication

@@ -1,0 +1,487 @@
+#include "replication/host/shard/shard.h"
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/check.h"
+#include "base/rng.h"
+#include "base/status_macros.h"
+
+namespace warren::replication {
+namespace {
+
+// Maximum number of concurrent requests for missing entries per shard.
+constexpr uint32_t kFetchesPerShard = 4;
+
+// Maximum number of rounds in a pass, even if each round causes another one, so that new items are
+// processed.
+constexpr int kRoundsPerPass = 16;
+
+// Maximum number of pending notifications to unreachable nodes that a group was removed.
+constexpr size_t kUnsentRemovalsMax = 100'000;
+
+}  // namespace
+
+ShardNo ShardOf(GroupId group, ShardNo shards) {
+  return static_cast<ShardNo>(base::Rng(group.value(), 0).Next() % shards);
+}
+
+Shard::Shard(const HostConfig& config, ShardPlatform platform)
+    : config_(config),
+      platform_(std::move(platform)),
+      election_limiter_(config.elections_burst, config.elections_per_second),
+      append_timer_(platform_.clock),
+      session_ids_(platform_.self, platform_.incarnation, platform_.shard, platform_.shards),
+      request_client_(this,
+                      [this](NodeId to, const GroupSpec& spec) {
+                        if (to == self()) {
+                          OnCreateGroup(to, {.kind = EnvelopeKind::kCreateGroup,
+                                             .shard = shard(),
+                                             .group = spec.group,
+                                             .body = EncodeGroupSpec(spec).Flatten()});
+                          return;
+                        }
+                        SendEnvelope(to, EnvelopeKind::kCreateGroup, spec.group, shard(),
+                                     EncodeGroupSpec(spec));
+                      }),
+      retry_queue_(config.held_back_bytes_max),
+      // Each request of a peer may be answered with an entry of the maximum size.
+      held_repair_(config.held_back_bytes_max +
+                   kFetchesPerShard * config.group.core.entry_bytes_max),
+      relay_(platform_.self),
+      fetch_budget_(kFetchesPerShard, config.fetch_bytes_per_second, platform_.fetch_bandwidth) {
+  reached_.Insert(self());
+}
+
+Shard::~Shard() = default;
+
+// ---- A pass
+
+void Shard::Handle(ShardItem item) {
+  std::visit([this](auto& each) { On(std::move(each)); }, item);
+}
+
+void Shard::Pass() {
+  Tick();
+  MeetDeadlines();
+  HoldElections();
+  request_client_.Advance();
+  SendHeldBack();
+  unfinished_ = true;
+  for (int round = 0; round < kRoundsPerPass && unfinished_; ++round) unfinished_ = Round();
+  DestroyRemovedGroups();
+}
+
+// Processes messages within the shard, then the groups, and then flushes groups and sessions.
+// Returns true if there is more work.
+bool Shard::Round() {
+  AdmitSessions();
+  local_.TakeEach([this](FromShard& item) { On(std::move(item)); });
+  touched_.TakeEach([this](GroupId id) {
+    const auto found = groups_.find(id);
+    if (found == groups_.end()) return;
+    Slot& slot = found->second;
+    slot.touched = false;
+    slot.group->Pump();
+    if (!std::exchange(slot.flush_due, true)) to_flush_.Add(id);
+    Settle(slot);
+  });
+  GiveFetchTurns();
+  // Flush only when no group has work left, so that messages are sent together.
+  if (touched_.empty() && local_.empty()) {
+    to_flush_.TakeEach([this](GroupId id) {
+      const auto found = groups_.find(id);
+      if (found == groups_.end()) return;
+      found->second.flush_due = false;
+      found->second.group->Flush();
+    });
+    AdmitSessions();  // Sessions that were opened during this round also need a flush.
+    sessions_to_flush_.TakeEach([this](SessionId id) { FlushSession(id); });
+  }
+  return !touched_.empty() || !local_.empty() || !to_flush_.empty() || !opened_.empty() ||
+         !sessions_to_flush_.empty();
+}
+
+// New sessions are added here, because a session can be opened during a call to another one.
+void Shard::AdmitSessions() {
+  for (auto& session : std::exchange(opened_, {})) {
+    const SessionId id = session->id();
+    sessions_[id].session = std::move(session);
+  }
+}
+
+void Shard::FlushSession(SessionId id) {
+  const auto found = sessions_.find(id);
+  if (found == sessions_.end()) return;
+  SessionSlot& slot = found->second;
+  slot.session->Flush();
+  const bool is_ended = slot.session->IsEnded();
+  session_deadlines_.Set(id, slot.deadline, is_ended ? std::nullopt : slot.session->NextDeadline());
+  if (is_ended) sessions_.erase(found);
+}
+
+// Updates what the shard records about the group: its deadlines, memory and lists.
+void Shard::Settle(Slot& slot) {
+  Group& group = *slot.group;
+  const GroupId id = group.group();
+  if (watcher_ != nullptr) watcher_->OnChanged(id);
+  if (collects_changes_ && !std::exchange(slot.has_changed, true)) changed_.push_back(id);
+  if (const bool awake = group.WantsTick(); awake != slot.awake) {
+    slot.awake = awake;
+    if (awake) {
+      if (awake_.empty() && stuck_.empty()) next_tick_ = Now() + config_.tick;
+      awake_.insert(id);
+    } else {
+      awake_.erase(id);
+    }
+  }
+  if (const bool stuck = group.IsStuck(); stuck != slot.stuck) {
+    slot.stuck = stuck;
+    if (stuck) {
+      stuck_.insert(id);
+    } else {
+      stuck_.erase(id);
+    }
+  }
+  if (std::exchange(slot.leads, group.leads()) != group.leads()) ++role_changes_;
+  waiting_bytes_ += group.waiting_bytes() - slot.waiting_bytes;
+  slot.waiting_bytes = group.waiting_bytes();
+  // A deadline that has moved to a later time is not updated: one early call costs less than
+  // searching for its entry each time.
+  const std::optional<raft::LogTime> next = group.NextDeadline();
+  if (next && (!slot.deadline || *next < *slot.deadline)) SetDeadline(slot, *next);
+  pump_deadlines_.Set(id, slot.pump_deadline, group.NextPump());
+}
+
+// ---- Time
+
+// Log time may be slower than real time but not faster. So the group is called in time or too
+// early.
+void Shard::SetDeadline(Slot& slot, raft::LogTime deadline) {
+  constexpr uint64_t kFar = 86'400'000'000;  // A day, in microseconds.
+  const raft::LogTime now = slot.group->Clock();
+  const uint64_t left = deadline > now ? std::min(deadline - now, kFar) : 0;
+  slot.deadline = deadline;
+  deadlines_.Set(slot.group->group(), slot.deadline_at, Now() + absl::Microseconds(left));
+}
+
+void Shard::Tick() {
+  const base::MonotonicTime now = Now();
+  if ((awake_.empty() && stuck_.empty()) || now < next_tick_) return;
+  // Only one tick after a pause: missed ticks say nothing about the other members.
+  next_tick_ = now + config_.tick;
+  const std::vector<GroupId> awake(awake_.begin(), awake_.end());
+  for (const GroupId id : awake) groups_.at(id).group->Tick();
+  // The log may be full of the writes of other shards, whose completions this shard does not get.
+  for (const GroupId id : stuck_) Touch(id);
+}
+
+void Shard::MeetDeadlines() {
+  const base::MonotonicTime now = Now();
+  while (const auto id = deadlines_.TakeDue(now)) {
+    Slot& slot = groups_.at(*id);
+    slot.deadline.reset();
+    slot.deadline_at.reset();
+    slot.group->OnDeadline();
+    Touch(*id);
+  }
+  while (const auto id = pump_deadlines_.TakeDue(now)) {
+    groups_.at(*id).pump_deadline.reset();
+    Touch(*id);
+  }
+  while (const auto id = session_deadlines_.TakeDue(now)) {
+    SessionSlot& slot = sessions_.at(*id);
+    slot.deadline.reset();
+    // The session then requests a flush, which determines its next deadline.
+    slot.session->Advance();
+  }
+  while (!timers_.empty() && timers_.begin()->first <= now)
+    timers_.extract(timers_.begin()).mapped()();
+}
+
+void Shard::HoldElections() {
+  const base::MonotonicTime now = Now();
+  while (const auto turn = election_limiter_.Next(now)) {
+    const auto found = groups_.find(turn->group);
+    // The group may have a new leader meanwhile, or the old one may be back.
+    if (found == groups_.end() || found->second.group->leader() != turn->leader) continue;
+    if (!turn->even_if_alive && Trusts(turn->leader)) continue;
+    found->second.group->SuspectLeader();
+  }
+}
+
+void Shard::GiveFetchTurns() {
+  if (!fetch_budget_.NextDeadline().has_value()) return;
+  const base::MonotonicTime now = Now();
+  while (const auto id = fetch_budget_.NextTurn(now)) {
+    if (Group* const group = Find(*id)) group->OnFetchTurn();
+  }
+}
+
+std::optional<base::MonotonicTime> Shard::NextWakeup() const {
+  const bool has_work = unfinished_ || !touched_.empty() || !local_.empty() || !opened_.empty() ||
+                        !sessions_to_flush_.empty();
+  if (has_work) return base::MonotonicTime();
+  std::optional<base::MonotonicTime> first;
+  const auto consider = [&first](std::optional<base::MonotonicTime> at) {
+    if (at.has_value() && (!first.has_value() || *at < *first)) first = at;
+  };
+  if (!awake_.empty() || !stuck_.empty()) consider(next_tick_);
+  if (!timers_.empty()) consider(timers_.begin()->first);
+  consider(deadlines_.Next());
+  consider(pump_deadlines_.Next());
+  consider(fetch_budget_.NextDeadline());
+  consider(session_deadlines_.Next());
+  consider(election_limiter_.NextDeadline());
+  consider(request_client_.NextDeadline());
+  consider(retry_queue_.NextDeadline());
+  consider(held_repair_.NextDeadline());
+  return first;
+}
+
+// ---- Groups
+
+absl::Status Shard::Recover(const log::RecoveredGroup& found) {
+  WARREN_ASSIGN_OR_RETURN(
+      std::unique_ptr<Group> group,
+      Group::Recover(found, config_.group, this, platform_.machines, platform_.bug));
+  Add(std::move(group));
+  return absl::OkStatus();
+}
+
+absl::Status Shard::CreateGroup(const GroupSpec& spec) {
+  WARREN_RETURN_IF_ERROR(Validate(spec));
+  if (platform_.removed_groups->Holds(spec.group)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("group ", spec.group.value(), " was deleted; its number cannot be reused"));
+  }
+  if (left_.contains(spec.group)) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("group ", spec.group.value(), ": an old replica is being deleted"));
+  }
+  if (const Group* const here = Find(spec.group)) {
+    if (here->durability() != spec.durability) {
+      return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
+                                                        " already exists on this node, ",
+                                                        Name(here->durability())));
+    }
+    if (here->machine() != nullptr && here->kind() != spec.kind && !IsCopy(here->kind()) &&
+        !IsCopy(spec.kind)) {
+      return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
+                                                        " already exists with kind ",
+                                                        static_cast<int>(here->kind())));
+    }
+    return absl::AlreadyExistsError(
+        absl::StrCat("group ", spec.group.value(), " already exists on this node"));
+  }
+  if (!spec.voters.Contains(self())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("group ", spec.group.value(), " has no member on this node"));
+  }
+  if (spec.durability == Durability::kInMemory) {
+    WARREN_RETURN_IF_ERROR(platform_.removed_groups->RecordRemovedAtRestart(spec.group));
+  }
+  // A lost replica may have voted and acknowledged entries, so the new one must not vote yet. If
+  // the group is in fact new, the other members can elect a leader without this replica.
+  const bool may_be_lost = platform_.removed_groups->MayHaveLost(spec.group);
+  const bool may_be_old = may_be_lost && spec.voters.size() > 1;
+  // The broker decides itself whether a lost queue, stream or catalog starts again.
+  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kStreamCopy) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "group ", spec.group.value(), " may have existed before: node ", self().value(),
+        " has left it, or has lost its log. Use another number or another node"));
+  }
+  WARREN_ASSIGN_OR_RETURN(
+      std::unique_ptr<Group> group,
+      may_be_old ? Group::BeginEmpty({.group = spec.group}, config_.group, this, platform_.machines,
+                                     platform_.bug)
+                 : Group::Begin(spec, config_.group, this, platform_.machines, platform_.bug));
+  Add(std::move(group));
+  return absl::OkStatus();
+}
+
+void Shard::Add(std::unique_ptr<Group> group) {
+  const GroupId id = group->group();
+  Slot& slot = groups_[id];
+  slot.group = std::move(group);
+  ++role_changes_;
+  slot.group->OnReach(reached_);
+  slot.group->LeadIfAlone();
+  Touch(id);
+}
+
+// A group without a leader is always awake, so idle groups cost no time here.
+std::vector<GroupId> Shard::GroupsWithoutLeader() const {
+  std::vector<GroupId> found;
+  for (const GroupId id : awake_) {
+    if (groups_.at(id).group->leader().IsNone()) found.push_back(id);
+  }
+  return found;
+}
+
+size_t Shard::ResumeVoting() {
+  size_t resumed = 0;
+  for (const GroupId id : awake_) resumed += groups_.at(id).group->ResumeVoting() ? 1 : 0;
+  return resumed;
+}
+
+Group* Shard::Find(GroupId group) {
+  const auto found = groups_.find(group);
+  return found == groups_.end() ? nullptr : found->second.group.get();
+}
+
+void Shard::Touch(GroupId group) {
+  const auto found = groups_.find(group);
+  if (found == groups_.end() || std::exchange(found->second.touched, true)) return;
+  touched_.Add(group);
+}
+
+// Removes the groups whose machines were removed. Their numbers are recorded before they are
+// destroyed.
+void Shard::DestroyRemovedGroups() {
+  for (const GroupId id : std::exchange(removed_, {})) {
+    const auto found = groups_.find(id);
+    if (found == groups_.end()) continue;
+    found->second.group->Flush();
+    absl::Status status = platform_.removed_groups->RecordRemoved(id);
+    if (status.ok()) status = platform_.log->Destroy(id, {});
+    if (!status.ok()) {  // The log has no room for it now; try again at the next tick.
+      stuck_.insert(id);
+      continue;
+    }
+    found->second.group->DeleteSelf();
+    // Members that have not applied the removal, and expect no messages from others, would
+    // otherwise keep the group.
+    for (const NodeId member : found->second.group->Members()) {
+      if (member == self() || IsRemoved(member)) continue;
+      const bool said = Trusts(member) && SendEnvelope(member, EnvelopeKind::kGroupGone, id, 0, {});
+      if (!said && unsent_removals_.size() < kUnsentRemovalsMax) {
+        unsent_removals_.insert({member, id});
+      }
+    }
+    Erase(id);
+    LoggerOf(id).Info("group.removed");
+  }
+}
+
+void Shard::Erase(GroupId group) {
+  const auto found = groups_.find(group);
+  Slot& slot = found->second;
+  waiting_bytes_ -= slot.waiting_bytes;
+  deadlines_.Set(group, slot.deadline_at, std::nullopt);
+  pump_deadlines_.Set(group, slot.pump_deadline, std::nullopt);
+  awake_.erase(group);
+  stuck_.erase(group);
+  groups_.erase(found);
+  if (collects_changes_) changed_.push_back(group);
+  if (watcher_ != nullptr) watcher_->OnChanged(group);
+}
+
+// ---- Sessions and requests
+
+Session* Shard::OpenSession(const SessionConfig& config, GroupId group, std::vector<NodeId> members,
+                            SessionListener* listener) {
+  const SessionId id = session_ids_.Next();
+  auto session = std::make_unique<Session>(config, id, group, std::move(members), this, listener);
+  Session* const opened = session.get();
+  opened_.push_back(std::move(session));
+  unfinished_ = true;
+  return opened;
+}
+
+RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question question,
+                     absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
+  const bool is_command = std::visit(
+      [](const auto& what) { return std::is_constructible_v<queue::Command, decltype(what)>; },
+      question);
+  // A late Touch only postpones an expiry. With a ticket, later requests would overtake it.
+  if (is_command && !std::holds_alternative<queue::Touch>(question)) {
+    return AskOnce(group, std::move(members), std::move(question), timeout, std::move(answer));
+  }
+  unfinished_ = true;
+  return request_client_.Ask(group, std::move(members), {std::move(question)}, timeout,
+                             std::move(answer));
+}
+
+GroupRequestClient::Effect Shard::EffectOfChanges() const {
+  using Effect = GroupRequestClient::Effect;
+  const bool has_tickets = protocol_ >= kProtocolUpgradingMachines &&
+                           !base::IsPlanted<HostBug::kRequestWithoutTicket>(platform_.bug);
+  return has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy;
+}
+
+RequestId Shard::AskOnce(GroupId group, std::vector<NodeId> members, Question question,
+                         absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
+  unfinished_ = true;
+  return request_client_.Ask(group, std::move(members), {std::move(question), EffectOfChanges()},
+                             timeout, std::move(answer));
+}
+
+RequestId Shard::Configure(GroupId group, std::vector<NodeId> members,
+                           const VersionedConfig& wanted, absl::Duration timeout,
+                           GroupRequestClient::AnswerFn answer) {
+  unfinished_ = true;
+  return request_client_.Ask(group, std::move(members),
+                             {queue::Configure{wanted.config}, EffectOfChanges(), wanted.version},
+                             timeout, std::move(answer));
+}
+
+void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {
+  request_client_.CreateOnAll(std::move(spec), timeout, std::move(done));
+  unfinished_ = true;
+}
+
+// ---- SessionHost and GroupPorts
+
+bool Shard::Trusts(NodeId node) const { return Hears(node) || relay_.FindRoute(node) != nullptr; }
+
+bool Shard::Hears(NodeId node) const {
+  if (node == self()) return true;
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.heard;
+}
+
+bool Shard::IsRemoved(NodeId node) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.removed;
+}
+
+void Shard::ForEachNode(NodeFn tell) const {
+  tell(self(), NodeNews::kTrusted, incarnation());
+  for (const auto& [node, peer] : peers_) {
+    tell(node, Trusts(node) ? NodeNews::kTrusted : NodeNews::kSuspected, peer.incarnation);
+  }
+}
+
+bool Shard::TakesMessages() const {
+  return !publishers_wait_until_ || Now() >= *publishers_wait_until_;
+}
+
+void Shard::Read(GroupId group, ReadTag tag, raft::Index first, raft::Index last,
+                 size_t bytes_max) {
+  platform_.ports->Read({.shard = platform_.shard,
+                         .group = group,
+                         .tag = tag,
+                         .first = first,
+                         .last = last,
+                         .bytes_max = bytes_max,
+                         .sparse = false,
+                         .indexes = {}});
+}
+
+void Shard::ReadSparse(GroupId group, ReadTag tag, std::vector<raft::Index> indexes) {
+  platform_.ports->Read({.shard = platform_.shard,
+                         .group = group,
+                         .tag = tag,
+                         .first = {},
+                         .last = {},
+                         .bytes_max = 0,
+                         .sparse = true,
+                         .indexes = std::move(indexes)});
+}
+
+}  // namespace warren::replication
