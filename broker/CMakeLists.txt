@@ -1,5 +1,5 @@
 warren_add_folders(
-  ports messages limits routing topology access accounting publishing consuming clients queues streams copies catalog sites
+  ports messages limits routing topology access accounting publishing consuming clients queues streams standby/copies catalog standby
   dead_letters testing events)
 
 warren_library(
@@ -29,13 +29,13 @@ warren_library(
     shard_queue_events.cc
     shard_quotas.cc
     shard_report.cc
-    shard_sites.cc
+    shard_standby.cc
     standalone_transport.cc
     trace_route.cc
     vhost_defaults.cc
   DEPS
     warren::broker_accounting warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
-    warren::broker_sites warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
+    warren::broker_standby warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
 
 warren_test(

@@ -119,7 +119,7 @@ class Broker {
     return core_->shared().counts.InVhost(vhost);
   }
 
-  // Runs the task on the catalog's shard; see broker/sites/site_host.h.
+  // Runs the task on the catalog's shard; see broker/standby/host/site_host.h.
   void WithSites(absl::FunctionRef<void(SiteHost&)> task);
   // Returns the cluster's wall clock minus its log clock. Must not be called on a shard.
   absl::Duration ClockCorrection();

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/access/catalog_backend.h"
-#include "broker/copies/copy_replica.h"
+#include "broker/standby/copies/copy_replica.h"
 #include "broker/streams/replica.h"
 
 namespace warren::broker {

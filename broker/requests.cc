@@ -10,7 +10,7 @@
 #include "broker/broker.h"
 #include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
 #include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {

@@ -13,8 +13,8 @@
 #include "broker/ports/availability.h"
 #include "broker/publishing/reply_to.h"
 #include "broker/server_properties.h"
-#include "broker/sites/flow_source.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/flow_source.h"
+#include "broker/standby/host/site_host.h"
 #include "broker/streams/handle.h"
 
 namespace warren::broker {

@@ -8,7 +8,7 @@
 #include "broker/catalog/queue_types.h"
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/shard_broker.h"
-#include "broker/sites/flow_source.h"
+#include "broker/standby/flow_source.h"
 #include "broker/topology/migrating_queue.h"
 
 namespace warren::broker {

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 
 #include "broker/events/audit.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
 #include "cluster/catalog/records/site.h"
 
 namespace warren::operations {

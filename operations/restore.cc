@@ -22,7 +22,7 @@
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
 #include "broker/streams/formats.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/codec/codec.h"

@@ -13,8 +13,8 @@
 
 #include "base/text/utf8.h"
 #include "broker/catalog/catalog_host.h"
-#include "broker/sites/earlier_returns.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
+#include "broker/standby/returns/earlier_returns.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "operations/reporter.h"
 

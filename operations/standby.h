@@ -9,7 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
-#include "broker/sites/site_status.h"
+#include "broker/standby/site_status.h"
 #include "operations/context.h"
 #include "proto/standby_admin.pb.h"
 
@@ -34,7 +34,7 @@ std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
 std::vector<broker::QueuePointer> AllQueuesOf(const Context& context);
 boost::json::object ToJson(const api::StandbyStatus& status);  // Without unknown values.
 
-// ---- standby_roles.cc. broker/sites/roles.h has the rules.
+// ---- standby_roles.cc. broker/standby/roles.h has the rules.
 
 enum class Effect : bool { kPreview, kChange };  // A preview returns the errors of the change.
 

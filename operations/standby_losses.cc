@@ -8,8 +8,8 @@
 
 #include "base/status_macros.h"
 #include "base/threads/notification.h"
-#include "broker/sites/roles.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
+#include "broker/standby/roles.h"
 #include "operations/standby.h"
 
 namespace warren::operations {

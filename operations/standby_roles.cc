@@ -15,8 +15,8 @@
 
 #include "base/status_macros.h"
 #include "broker/ports/availability.h"
-#include "broker/sites/roles.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
+#include "broker/standby/roles.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/link_control.h"

@@ -83,10 +83,10 @@ warren_library(
     monitoring/statsd_exporter.cc
     monitoring/statsd_lines.cc
     monitoring/stream_metrics.cc
-    sites/site_credentials.cc
-    sites/site_service.cc
-    sites/standby_mark.cc
-    sites/stream_link.cc
+    standby/site_credentials.cc
+    standby/site_service.cc
+    standby/standby_mark.cc
+    standby/stream_link.cc
   UNOPTIMISED
     admin/.* node/d.* node/preflight.cc node/translate.cc cluster/formation.cc cluster/join_.*
     cluster/new_node.cc cluster/peers_file.cc cluster/pending_reset.cc cluster/recovery_files.cc cluster/seed.*

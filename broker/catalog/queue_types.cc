@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/copies/copy_replica.h"
+#include "broker/standby/copies/copy_replica.h"
 #include "broker/streams/copied_stream.h"
 #include "broker/streams/replica.h"
 #include "replication/session/queue_replica.h"

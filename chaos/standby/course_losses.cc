@@ -1,7 +1,7 @@
 // Course: the procedures that lose data.
 #include <string>
 
-#include "broker/sites/site_status.h"
+#include "broker/standby/site_status.h"
 #include "chaos/broker/procedures.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/course.h"

@@ -12,7 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 
-#include "broker/sites/rejoin_planner.h"
+#include "broker/standby/returns/rejoin_planner.h"
 #include "chaos/standby/sites.h"
 
 namespace warren::standby_sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/copies/copy_replica.h"
+#include "broker/standby/copies/copy_replica.h"
 #include "fmt/format.h"
 
 namespace warren::standby_sim {

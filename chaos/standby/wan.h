@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "broker/sites/site_host.h"
+#include "broker/standby/host/site_host.h"
 #include "chaos/broker/world.h"
 #include "chaos/standby/setup.h"
 

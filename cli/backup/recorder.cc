@@ -271,7 +271,7 @@ void Recorder::WarnOfGaps(const standby::Batch& first_usable) const {
                   ToText(manifest_.Shown(end->time)));
   }
   std::vector<std::string> names;
-  for (const auto& [vhost, content] : mirror_.state().vhosts()) {
+  for (const auto& [vhost, content] : copied_.state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
       if (!queue->copy_of) names.push_back(NameOfQueue(vhost, name));
     }
@@ -283,7 +283,7 @@ void Recorder::WarnOfGaps(const standby::Batch& first_usable) const {
 
 void Recorder::Hold(std::string frame, standby::Batch batch) {
   const std::optional<size_t> chunk_bytes =
-      manifest_.shares_streams ? streams_.Add(&batch, mirror_.state(), &manifest_) : std::nullopt;
+      manifest_.shares_streams ? streams_.Add(&batch, copied_.state(), &manifest_) : std::nullopt;
   if (!chunk_bytes) {
     frames_bytes_ += frame.size();
     return frames_.push_back({.bytes = base::Bytes::Adopt(std::move(frame))});
@@ -378,9 +378,9 @@ absl::Status Recorder::Note(const standby::Batch& batch) {
       manifest_.positions.erase(deletion->queue);
       moved_at_.erase(deletion->queue);
     } else if (const auto* const definitions = std::get_if<standby::Definitions>(&item)) {
-      if (definitions->is_first) mirror_ = cluster::Mirror();
+      if (definitions->is_first) copied_ = cluster::CopiedDefinitions();
       // It only provides names, and adopted files begin in the middle of a connection.
-      mirror_.Apply(definitions->steps).IgnoreError();
+      copied_.Apply(definitions->steps).IgnoreError();
     } else if (const auto* const state = std::get_if<standby::SourceState>(&item)) {
       manifest_.catalog = state->catalog.Tail(1);
     }
@@ -487,7 +487,7 @@ raft::LogTime Recorder::EarliestTime() const {
 
 std::vector<std::string> Recorder::IncompleteQueues() const {
   std::vector<std::string> names;
-  for (const auto& [vhost, content] : mirror_.state().vhosts()) {
+  for (const auto& [vhost, content] : copied_.state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
       if (queue->copy_of && std::ranges::count(incomplete_, queue->copy_of->source) > 0)
         names.push_back(NameOfQueue(vhost, name));

@@ -107,7 +107,7 @@ class Recorder {
   std::vector<raft::GroupId> warned_of_;  // The incomplete queues of the last warning.
 
   // Of the connection.
-  cluster::Mirror mirror_;
+  cluster::CopiedDefinitions copied_;
   bool has_compared_catalog_ = false;
   uint64_t batches_ = 0;
   uint64_t bytes_behind_ = 0;

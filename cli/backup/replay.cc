@@ -86,20 +86,20 @@ absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
 }
 
 absl::Status Replay::Add(standby::Definitions definitions) {
-  if (definitions.is_first) next_mirror_.emplace();
-  cluster::Mirror& mirror = next_mirror_ ? *next_mirror_ : mirror_;
-  WARREN_RETURN_IF_ERROR(mirror.Apply(definitions.steps));
+  if (definitions.is_first) next_copied_.emplace();
+  cluster::CopiedDefinitions& copied = next_copied_ ? *next_copied_ : copied_;
+  WARREN_RETURN_IF_ERROR(copied.Apply(definitions.steps));
   WARREN_ASSIGN_OR_RETURN(const cluster::Command command,
                           cluster::DecodeCommand(definitions.steps.view()));
   for (const cluster::Step& step : std::get<cluster::Batch>(command).steps) {
     const auto* const declare = std::get_if<cluster::DeclareQueue>(&step);
     const auto* const found =
-        declare == nullptr ? nullptr : mirror.state().FindQueue(declare->vhost, declare->name);
+        declare == nullptr ? nullptr : copied.state().FindQueue(declare->vhost, declare->name);
     if (found != nullptr && (*found)->copy_of && is_selected_(**found)) Track(*found);
   }
-  if (!next_mirror_ || !definitions.is_last) return absl::OkStatus();
-  mirror_ = *std::exchange(next_mirror_, std::nullopt);
-  return when_defined_ ? std::exchange(when_defined_, nullptr)(mirror_.state()) : absl::OkStatus();
+  if (!next_copied_ || !definitions.is_last) return absl::OkStatus();
+  copied_ = *std::exchange(next_copied_, std::nullopt);
+  return when_defined_ ? std::exchange(when_defined_, nullptr)(copied_.state()) : absl::OkStatus();
 }
 
 void Replay::Track(const std::shared_ptr<const cluster::Queue>& record) {

@@ -58,7 +58,7 @@ class Replay {
   // ---- After Run() has succeeded
 
   const std::vector<ReplayedQueue>& queues() const { return result_; }  // By vhost and name.
-  const cluster::State& definitions() const { return mirror_.state(); }
+  const cluster::State& definitions() const { return copied_.state(); }
   const standby::Cut& cut() const { return *receiver_.cut(); }
   // Removals after this time may be undone. Unset for the first cut.
   std::optional<raft::LogTime> previous_cut() const { return previous_cut_; }
@@ -86,8 +86,9 @@ class Replay {
   const Selection is_selected_;
   std::function<absl::Status(const cluster::State&)> when_defined_;
   standby::Receiver receiver_;
-  cluster::Mirror mirror_;
-  std::optional<cluster::Mirror> next_mirror_;  // Of a new connection, until it is complete.
+  cluster::CopiedDefinitions copied_;
+  std::optional<cluster::CopiedDefinitions>
+      next_copied_;  // Of a new connection, until it is complete.
   std::map<raft::GroupId, Tracked> tracked_;
   std::optional<raft::LogTime> previous_cut_;
   standby::Round standby_cut_{};  // See standby::Batch.

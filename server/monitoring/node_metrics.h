@@ -12,7 +12,7 @@
 #include "auth/counters.h"
 #include "base/histogram.h"
 #include "broker/ports/latencies.h"
-#include "broker/sites/site_status.h"
+#include "broker/standby/site_status.h"
 #include "broker/totals.h"
 #include "operations/finding.h"
 #include "operations/quotas.h"

@@ -1,7 +1,7 @@
 // Metrics of the pair of an active cluster and its standby, and of backups.
 #pragma once
 
-#include "broker/sites/site_status.h"
+#include "broker/standby/site_status.h"
 #include "proto/backup_admin.pb.h"
 #include "server/monitoring/metrics_text.h"
 

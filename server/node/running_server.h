@@ -35,7 +35,7 @@
 #include "server/node/client_ports.h"
 #include "server/node/node_host.h"
 #include "server/node/server.h"
-#include "server/sites/site_service.h"
+#include "server/standby/site_service.h"
 #include "shovel/shovels.h"
 
 namespace warren::server {

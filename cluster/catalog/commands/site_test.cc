@@ -147,7 +147,7 @@ TEST_F(SetAsideTest, CopyKeepsItsDataOutsideOfTheDefinitionsUntilItIsDeleted) {
   EXPECT_EQ(*SetAsideIn(*DecodeSnapshot(EncodeSnapshot(catalog_.state())).value()).at(0), *copy);
 
   for (const Step& step :
-       StepsTowards(Mirror().state(), catalog_.state(), [](GroupId) { return false; }))
+       StepsTowards(CopiedDefinitions().state(), catalog_.state(), [](GroupId) { return false; }))
     Do(ToCommand(step));
   EXPECT_EQ(SetAsideIn(catalog_.state()).size(), 1u);
   std::vector<Change> changes;

@@ -91,7 +91,7 @@ void AddDelete(const Exchange& exchange, Steps* to) {
   if (!IsSystemExchange(exchange)) to->emplace_back(DeleteExchange{exchange.vhost, exchange.name});
 }
 
-// Only in a Mirror. A reader of an older version would adopt the parameter cluster_name.
+// Only in a CopiedDefinitions. A reader of an older version would adopt the parameter cluster_name.
 constexpr char kSourceNameParameter[] = "internal_source_name";
 constexpr char kSourceIdParameter[] = "internal_source_id";
 
@@ -101,7 +101,7 @@ bool IsCopied(const std::string& name) {
 }
 
 // Returns nothing for a global parameter that is not sent.
-std::optional<std::string> NameInMirror(const std::string& name) {
+std::optional<std::string> CopiedName(const std::string& name) {
   if (name == "cluster_name") return kSourceNameParameter;
   if (name == "internal_cluster_id") return kSourceIdParameter;
   if (name == kFederationNameParameter || name == kFormerNamesParameter || name == kLinkIdParameter)
@@ -160,11 +160,11 @@ class StepWriter {
     steps_.emplace_back(DeleteParameter{parameter.vhost, parameter.component, parameter.name});
   }
   void operator()(const GlobalParameterPut& put) const {
-    if (const auto name = NameInMirror(put.parameter->name))
+    if (const auto name = CopiedName(put.parameter->name))
       steps_.emplace_back(PutGlobalParameter{{*name, put.parameter->value_json}});
   }
   void operator()(const GlobalParameterGone& gone) const {
-    if (const auto name = NameInMirror(gone.parameter->name))
+    if (const auto name = CopiedName(gone.parameter->name))
       steps_.emplace_back(DeleteGlobalParameter{*name});
   }
   template <typename Local>
@@ -391,9 +391,9 @@ void AppendSteps(const Change& change, CopiedQueues which,
                steps->end());
 }
 
-Mirror::Mirror() : catalog_(EmptyState()) {}
+CopiedDefinitions::CopiedDefinitions() : catalog_(EmptyState()) {}
 
-absl::Status Mirror::Apply(const base::Bytes& steps) {
+absl::Status CopiedDefinitions::Apply(const base::Bytes& steps) {
   WARREN_ASSIGN_OR_RETURN(Command command, DecodeCommand(steps.view()), "the definitions");
   auto* const batch = std::get_if<Batch>(&command);
   if (batch == nullptr) return absl::DataLossError("the definitions are not a batch");

@@ -23,9 +23,9 @@ inline constexpr uint64_t kOriginOfCopiedCopy = 1;
 // on disk.
 bool IsCopied(const Queue& queue, CopiedQueues which);
 
-// Appends the steps that repeat a change of the source in a Mirror. Leaves out nodes, placement,
-// settings, local parameters and queues in memory. `is_durable` must know whether the destination
-// of a binding is a queue on disk.
+// Appends the steps that repeat a change of the source in a CopiedDefinitions. Leaves out nodes,
+// placement, settings, local parameters and queues in memory. `is_durable` must know whether the
+// destination of a binding is a queue on disk.
 void AppendSteps(const Change& change, CopiedQueues which,
                  absl::FunctionRef<bool(const Binding&)> is_durable, std::vector<Step>* steps);
 
@@ -35,9 +35,9 @@ void AppendSteps(const Change& change, CopiedQueues which,
 // Queue::copy_of with the origin 0, or kOriginOfCopiedCopy. Members and groups mean nothing.
 //
 // Thread safety: a plain value.
-class Mirror {
+class CopiedDefinitions {
  public:
-  Mirror();  // Has no vhost.
+  CopiedDefinitions();  // Has no vhost.
   // `steps` is a Batch of the results of AppendSteps(), encoded by EncodeCommand().
   absl::Status Apply(const base::Bytes& steps);
   const State& state() const { return catalog_.state(); }

@@ -15,9 +15,9 @@ namespace warren::cluster::testing {
 namespace {
 
 // The fixture's catalog is the standby.
-class MirrorTest : public CatalogFixture {
+class CopiedDefinitionsTest : public CatalogFixture {
  protected:
-  MirrorTest() {
+  CopiedDefinitionsTest() {
     Do(SetClusterSettings{{.protocol = replication::kProtocolCopies}});
     Do(PutSite{{.version = 1, .role = SiteRole::kStandby, .kept_user = "local", .origin = 7}});
     std::vector<Change> changes;
@@ -44,14 +44,14 @@ class MirrorTest : public CatalogFixture {
       if (put != nullptr && put->queue->durability() == Durability::kOnDisk)
         durable_.emplace(put->queue->vhost, put->queue->name);
     }
-    const absl::Status status = mirror_.Apply(base::Bytes::Copy(EncodeCommand(batch)));
+    const absl::Status status = copied_.Apply(base::Bytes::Copy(EncodeCommand(batch)));
     ASSERT_TRUE(status.ok()) << status;
   }
 
   void Follow(bool needs_copies = false) {
     for (int round = 0; round < 5; ++round) {
       Batch batch{
-          StepsTowards(mirror_.state(), catalog_.state(), [=](GroupId) { return needs_copies; })};
+          StepsTowards(copied_.state(), catalog_.state(), [=](GroupId) { return needs_copies; })};
       if (batch.steps.empty()) return;
       for (Step& step : batch.steps) {
         if (auto* const declare = std::get_if<DeclareQueue>(&step)) declare->members = {kNode};
@@ -101,10 +101,10 @@ class MirrorTest : public CatalogFixture {
 
   Catalog source_;
   std::set<std::pair<std::string, std::string>> durable_;
-  Mirror mirror_;
+  CopiedDefinitions copied_;
 };
 
-TEST_F(MirrorTest, StandbyFollowsRandomChanges) {
+TEST_F(CopiedDefinitionsTest, StandbyFollowsRandomChanges) {
   base::Rng rng(3);
   for (int i = 0; i < 10'000 && !HasFailure(); ++i) {
     InSource(AnyCommand(rng));
@@ -114,7 +114,7 @@ TEST_F(MirrorTest, StandbyFollowsRandomChanges) {
   }
 }
 
-TEST_F(MirrorTest, CopyOfADeletedQueueStaysUntilItsNameIsNeeded) {
+TEST_F(CopiedDefinitionsTest, CopyOfADeletedQueueStaysUntilItsNameIsNeeded) {
   InSource(QueueOf("q"));
   Follow();
   const GroupId first = FindQueue("q").group;
@@ -126,7 +126,7 @@ TEST_F(MirrorTest, CopyOfADeletedQueueStaysUntilItsNameIsNeeded) {
   EXPECT_NE(FindQueue("q").group, first);
 }
 
-TEST_F(MirrorTest, CopyStaysWhenTheTypeOfItsQueueChanges) {
+TEST_F(CopiedDefinitionsTest, CopyStaysWhenTheTypeOfItsQueueChanges) {
   const SetClusterSettings upgrade{{.protocol = replication::kProtocolMirroredQueues}};
   Do(upgrade);
   InSource(upgrade);
@@ -142,7 +142,7 @@ TEST_F(MirrorTest, CopyStaysWhenTheTypeOfItsQueueChanges) {
   }
 }
 
-TEST_F(MirrorTest, ExcludedQueueIsDeclaredButNotCopied) {
+TEST_F(CopiedDefinitionsTest, ExcludedQueueIsDeclaredButNotCopied) {
   InSource(QueueOf("q"));
   Follow();
   EXPECT_TRUE(FindQueue("q").copy_of);
@@ -152,7 +152,7 @@ TEST_F(MirrorTest, ExcludedQueueIsDeclaredButNotCopied) {
   EXPECT_FALSE(FindQueue("q2").copy_of);
 }
 
-TEST_F(MirrorTest, KeptUserAndLocalParametersStay) {
+TEST_F(CopiedDefinitionsTest, KeptUserAndLocalParametersStay) {
   PutUser own = UserOf("local");
   own.tags = std::vector<std::string>{"administrator"};
   Do(own);
@@ -165,13 +165,13 @@ TEST_F(MirrorTest, KeptUserAndLocalParametersStay) {
   EXPECT_EQ(catalog_.state().global_parameters().at("cluster_name")->value_json, "\"b\"");
 }
 
-TEST_F(MirrorTest, TheStandbyLearnsTheFormerNamesOfLinks) {
+TEST_F(CopiedDefinitionsTest, TheStandbyLearnsTheFormerNamesOfLinks) {
   InSource(PutGlobalParameter{{kFormerNamesParameter, "{}"}});
   Follow();
   EXPECT_TRUE(catalog_.state().global_parameters().contains(kFormerNamesParameter));
 }
 
-TEST_F(MirrorTest, TheFederationNameIsThatOfTheSourceOrOfItsPredecessor) {
+TEST_F(CopiedDefinitionsTest, TheFederationNameIsThatOfTheSourceOrOfItsPredecessor) {
   const auto name = [this] {
     Follow();
     return catalog_.state().global_parameters().at(kFederationNameParameter)->value_json;

@@ -13,7 +13,7 @@
 #include "proto/backup_admin.grpc.pb.h"
 #include "replication/protocol/versions.h"
 #include "server/admin/services.h"
-#include "server/sites/stream_link.h"
+#include "server/standby/stream_link.h"
 
 namespace warren::server {
 namespace {
