@@ -8,7 +8,6 @@
 #include "auth/backends.h"
 #include "base/status_macros.h"
 #include "base/text/text.h"
-#include "operations/reporter.h"
 
 namespace warren::operations {
 namespace {

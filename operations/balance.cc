@@ -9,7 +9,8 @@
 
 #include "base/status_macros.h"
 #include "cluster/catalog/records/federation_name.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
+#include "operations/ledger_file.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::operations {
@@ -159,7 +160,7 @@ bool HasFormerNodes(const Context& context) {
 
 void PutLedger(const Context& context, const Question& question,
                const std::vector<broker::QueueRow>& queues, reports::Ledger* ledger) {
-  context.reporter.ledger_file().Load();
+  context.ledger_file.Load();
   const broker::LossLedger& losses = context.broker.losses();
   const broker::LossAccount account = losses.AccountOf(question.vhost());
   *ledger->mutable_account() = ToReport(question.vhost(), account);

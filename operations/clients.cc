@@ -12,8 +12,9 @@
 #include "broker/client_id.h"
 #include "broker/ports/connection_name.h"
 #include "broker/ports/user_identity.h"
+#include "operations/answers.h"
 #include "operations/recent.h"
-#include "operations/reporter.h"
+#include "operations/statistics.h"
 #include "operations/trends.h"
 
 namespace warren::operations {
@@ -220,7 +221,7 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
   if (std::ranges::count(all, 0, &broker::ConsumerRow::channel) > 0)
     AddChannelsOfStreamClients(context, &channels);
   const auto timeout = context.broker.topology()->settings().consumer_timeout;
-  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  const std::shared_ptr<const Samples> samples = context.statistics.object_samples();
   std::map<uint64_t, std::string> client_names;
   if (question.topic() == Question::RECENT) {
     for (const broker::ConnectionRow& row : context.broker.ListConnections())

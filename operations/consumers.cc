@@ -6,8 +6,8 @@
 
 #include "base/status_macros.h"
 #include "broker/client_id.h"
+#include "operations/answers.h"
 #include "operations/queues.h"
-#include "operations/reporter.h"
 
 namespace warren::operations {
 namespace {

@@ -10,7 +10,6 @@
 
 #include "broker/cluster_name.h"
 #include "cluster/definitions/table_json.h"
-#include "operations/reporter.h"
 
 namespace warren::operations {
 namespace {
@@ -57,9 +56,9 @@ ClusterReport Context::AskAll(const Question& question) const {
   const auto is_asked = [&question](const std::string& node) {
     return question.node().empty() || question.node() == node;
   };
-  if (const absl::Status own = reporter.Answer(question, &report.all); !own.ok()) {
+  if (const absl::Status own = ask_here(question, &report.all); !own.ok()) {
     report.missing.Add(name(), Absence::kSilent);
-    LogAbsence(reporter.log(), name(), Absence::kSilent, question, own);
+    LogAbsence(log, name(), Absence::kSilent, question, own);
   }
   const std::vector<Host::Answer> answers = host.AskOthers(question, node_timeout);
   const MemberList members = Nodes();
@@ -68,7 +67,7 @@ ClusterReport Context::AskAll(const Question& question) const {
     if (merged.ok() || !is_asked(answer.node)) continue;
     const Absence absence = AbsenceOf(answer, members);
     report.missing.Add(answer.node, absence);
-    LogAbsence(reporter.log(), answer.node, absence, question, merged);
+    LogAbsence(log, answer.node, absence, question, merged);
   }
   for (const MemberList::Node& node : members.nodes()) {
     const bool was_called = std::ranges::count(answers, node.name, &Host::Answer::node) > 0;

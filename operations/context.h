@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 
 #include "base/clock.h"
+#include "base/logging/logger.h"
 #include "broker/broker.h"
 #include "broker/member_list.h"
 #include "operations/host.h"
@@ -22,7 +23,12 @@ using broker::MemberList;
 using reports::Question;
 using reports::Report;
 
-class Reporter;
+class ClusterEvents;
+class KnownHeads;
+class LastFindings;
+class LedgerFile;
+class Statistics;
+class Tracers;
 
 // The payload of NOT_FOUND for a user or a virtual host: an api::Absent.
 inline constexpr char kAbsentPayload[] = "warren.admin.v1.Absent";
@@ -41,7 +47,17 @@ struct Context {
   broker::Broker& broker;
   const Host& host;
   const base::Clock& clock;
-  Reporter& reporter;
+  const base::Logger& log;
+  // The records of this node.
+  Statistics& statistics;
+  const ClusterEvents& events;
+  Tracers& tracers;
+  LastFindings& last_findings;
+  KnownHeads& known_heads;
+  LedgerFile& ledger_file;
+  // Answers for this node alone. The question may come from another node. Adds nothing to the
+  // report if it fails.
+  std::function<absl::Status(const Question& question, Report* report)> ask_here;
 
   // AskAll() calls it with ClusterReport::missing, so that the interface can name these nodes.
   std::function<void(const MissingNodes&)> note_missing = [](const MissingNodes&) {};

@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text/text.h"
+#include "operations/answers.h"
 #include "operations/links.h"
-#include "operations/reporter.h"
 
 namespace warren::operations {
 namespace {

@@ -14,7 +14,7 @@
 #include "federation/link_json.h"
 #include "federation/provider.h"
 #include "links/supervisor/link_runner.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
 #include "shovel/shovel_logic.h"
 #include "shovel/shovel_status.h"
 #include "shovel/shovels.h"

@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/streams/replica.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
 #include "queue/command_codec.h"
 #include "queue/machine/machine.h"
 #include "replication/session/queue_replica.h"

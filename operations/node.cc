@@ -9,8 +9,10 @@
 
 #include "base/plugins.h"
 #include "broker/limits/memory_in_use.h"
+#include "operations/answers.h"
+#include "operations/cluster_events.h"
 #include "operations/health.h"
-#include "operations/reporter.h"
+#include "operations/statistics.h"
 #include "operations/trends.h"
 
 namespace warren::operations {
@@ -187,7 +189,7 @@ api::NodeStatus::Load LoadOf(const Samples& samples) {
 }
 
 absl::Status ReportNode(const Context& context, const Question& question, Report* report) {
-  const broker::Totals totals = context.reporter.statistics().CurrentTotals();
+  const broker::Totals totals = context.statistics.CurrentTotals();
   reports::Node& node = *report->add_nodes();
   node.set_name(context.name());
   node.set_has_started(context.host.HasStarted());
@@ -209,9 +211,9 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
       node.mutable_messages());
   const Trends lengths = Trends::OfNode(context, ranges.lengths());
   PutLengths(totals, lengths, &node);
-  if (!is_whole) PutCensus(context.reporter.statistics().CurrentCensus(), lengths, &node);
+  if (!is_whole) PutCensus(context.statistics.CurrentCensus(), lengths, &node);
   PutLogins(context, totals, &node);
-  *node.mutable_load() = LoadOf(*context.reporter.statistics().node_samples());
+  *node.mutable_load() = LoadOf(*context.statistics.node_samples());
   if (!is_whole) return absl::OkStatus();
   PutResources(context, totals, rates, &node);
   PutDescription(context, &node);
@@ -219,7 +221,7 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
 }
 
 absl::Status ReportEvents(const Context& context, const Question&, Report* report) {
-  for (const ClusterEvent& event : context.reporter.events().List()) {
+  for (const ClusterEvent& event : context.events.List()) {
     reports::Event& row = *report->add_events();
     row.set_time(absl::ToUnixMillis(event.time));
     row.set_node(context.name());

@@ -7,7 +7,6 @@
 #include "absl/strings/ascii.h"
 
 #include "operations/balance.h"
-#include "operations/recent.h"
 
 namespace warren::operations {
 namespace {

@@ -9,10 +9,11 @@
 #include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "cluster/catalog/pattern.h"
+#include "operations/answers.h"
 #include "operations/mirrors.h"
 #include "operations/queue_facts.h"
-#include "operations/reporter.h"
 #include "operations/restore.h"
+#include "operations/statistics.h"
 
 namespace warren::operations {
 namespace {
@@ -156,7 +157,7 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
   std::erase_if(queues, [&question](const broker::QueueRow& row) {
     return !row.serves || !IsAsked(*row.queue, question);
   });
-  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  const std::shared_ptr<const Samples> samples = context.statistics.object_samples();
   absl::flat_hash_map<cluster::GroupId, uint64_t> timestamps;
   if (question.with_head_timestamps())
     timestamps = ReadHeadTimestamps(&context.broker, context.clock, queues);

@@ -10,11 +10,12 @@
 #include "base/status_macros.h"
 #include "broker/access/catalog_backend.h"
 #include "broker/dead_letters/death_headers.h"
+#include "operations/answers.h"
 #include "operations/health.h"
 #include "operations/node.h"
 #include "operations/outcomes.h"
 #include "operations/queue_facts.h"
-#include "operations/reporter.h"
+#include "operations/statistics.h"
 
 namespace warren::operations {
 namespace {
@@ -421,23 +422,23 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   PutPresent(context, &recent);
   PutLostMessages(context, &recent);
   PutRecurrences(&context.broker.losses(), &recent);
-  const std::shared_ptr<const Samples> of_node = context.reporter.statistics().node_samples();
+  const std::shared_ptr<const Samples> of_node = context.statistics.node_samples();
   *recent.mutable_load() = LoadOf(*of_node);
   PutRoomOfTenMinutes(*of_node, &recent);
-  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  const std::shared_ptr<const Samples> samples = context.statistics.object_samples();
   PutSamples(*samples, &recent);
   // A queue may have got members since, which do not vote yet.
   if (!samples->empty() &&
       samples->back()->topology_version != context.broker.topology()->version())
     recent.clear_led_groups();
   if (!samples->empty() && context.broker.topology()->site().ServesClients())
-    context.reporter.known_heads().Put(context, *samples->back(), &recent);
+    context.known_heads.Put(context, *samples->back(), &recent);
   WARREN_RETURN_IF_ERROR(ReportSiteLink(context, question, report));
   return ReportConsumers(context, question, report);
 }
 
 absl::Status ReportFlows(const Context& context, const Question& question, Report* report) {
-  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  const std::shared_ptr<const Samples> samples = context.statistics.object_samples();
   for (const auto& growth : question.growths()) {
     *report->add_flows() =
         FlowOf(*samples, cluster::GroupId(growth.first), absl::FromUnixSeconds(growth.second));

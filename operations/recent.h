@@ -11,9 +11,6 @@
 
 namespace warren::operations {
 
-// The samples of a report cover this time, or more if they are taken rarely.
-inline constexpr absl::Duration kRecentPeriod = absl::Seconds(40);
-
 // Fills the fields that come from the samples of objects. Leaves them empty if there are too few.
 void PutSamples(const Samples& samples, reports::Recent* recent);
 // Returns the rates now, and before `grows_since`.

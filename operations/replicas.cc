@@ -12,7 +12,7 @@
 #include "base/status_macros.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/placement/placement.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
 
 namespace warren::operations {
 namespace {
@@ -120,7 +120,7 @@ reports::Members MembersOf(const Context& context, const cluster::Queue& queue,
   question.set_topic(Question::MEMBERS);
   question.set_group(queue.group.value());
   Report report;
-  context.reporter.Answer(question, &report).IgnoreError();
+  context.ask_here(question, &report).IgnoreError();
   if (absl::c_none_of(report.members(), IsOfLeader)) report = context.AskAll(question).all;
   const auto leader = absl::c_find_if(report.members(), IsOfLeader);
   if (leader != report.members().end()) return *leader;

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "operations/answers.h"
 #include "operations/links.h"
 
 namespace warren::operations {
@@ -57,6 +58,22 @@ Reporter::Reporter(broker::Broker* broker, const Host* host, const base::Clock* 
   statistics_.set_link_source([host] { return SampleLinks(*host); });
   statistics_.set_observer(
       [this](std::shared_ptr<const Sample> sample) { events_.Observe(std::move(sample)); });
+}
+
+Context Reporter::context() {
+  return {.broker = broker_,
+          .host = host_,
+          .clock = clock_,
+          .log = log_,
+          .statistics = statistics_,
+          .events = events_,
+          .tracers = tracers_,
+          .last_findings = last_findings_,
+          .known_heads = known_heads_,
+          .ledger_file = ledger_file_,
+          .ask_here = [this](const Question& question, Report* report) {
+            return Answer(question, report);
+          }};
 }
 
 absl::Status Reporter::Answer(const Question& question, Report* report) {

@@ -22,6 +22,9 @@
 
 namespace warren::operations {
 
+// The samples of a report cover this time, or more if they are taken rarely.
+inline constexpr absl::Duration kRecentPeriod = absl::Seconds(40);
+
 // A message counter of a channel, with RabbitMQ's name in the API.
 struct MessageCounter {
   const char* name;

@@ -16,7 +16,7 @@
 #include "broker/standby/host/site_host.h"
 #include "broker/standby/returns/earlier_returns.h"
 #include "cluster/catalog/records/federation_name.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
 
 namespace warren::operations {
 namespace {

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "operations/answers.h"
 #include "operations/clients.h"
 #include "operations/queues.h"
-#include "operations/reporter.h"
 #include "operations/stream_access.h"
 #include "operations/streams.h"
 

@@ -9,9 +9,9 @@
 #include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
+#include "operations/answers.h"
 #include "operations/queues.h"
 #include "operations/replicas.h"
-#include "operations/reporter.h"
 #include "operations/stream_access.h"
 #include "operations/stream_lag.h"
 

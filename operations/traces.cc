@@ -1,11 +1,12 @@
 // The answers about this node's traces and their files.
 #include "base/plugins.h"
-#include "operations/reporter.h"
+#include "operations/answers.h"
+#include "operations/tracers.h"
 
 namespace warren::operations {
 
 absl::Status ReportTraces(const Context& context, const Question& question, Report* report) {
-  for (const Tracers::Running& trace : context.reporter.tracers().List()) {
+  for (const Tracers::Running& trace : context.tracers.List()) {
     const TraceSettings& settings = trace.settings;
     if (question.has_vhost() && settings.vhost != question.vhost()) continue;
     if (!question.name().empty() && settings.name != question.name()) continue;
@@ -32,19 +33,19 @@ absl::Status StartTrace(const Context& context, const Question& question, Report
                          .username = trace.named_user()};
   if (trace.has_max_payload_bytes()) settings.payload_bytes_max = trace.max_payload_bytes();
   AddOutcome(context.host.IsPluginEnabled(base::kTracingPlugin)
-                 ? context.reporter.tracers().Start(settings, trace.user())
+                 ? context.tracers.Start(settings, trace.user())
                  : absl::FailedPreconditionError("rabbitmq_tracing is disabled on that node"),
              report);
   return absl::OkStatus();
 }
 
 absl::Status StopTrace(const Context& context, const Question& question, Report* report) {
-  if (context.reporter.tracers().Stop(question.vhost(), question.name())) report->add_outcomes();
+  if (context.tracers.Stop(question.vhost(), question.name())) report->add_outcomes();
   return absl::OkStatus();
 }
 
 absl::Status ReportTraceFiles(const Context& context, const Question&, Report* report) {
-  for (const TraceFolder::File& file : context.reporter.tracers().folder().List()) {
+  for (const TraceFolder::File& file : context.tracers.folder().List()) {
     reports::TraceFile& row = *report->add_files();
     row.set_name(file.name);
     row.set_size(file.bytes);
@@ -54,13 +55,13 @@ absl::Status ReportTraceFiles(const Context& context, const Question&, Report* r
 }
 
 absl::Status ReadTraceFile(const Context& context, const Question& question, Report* report) {
-  absl::StatusOr<std::string> content = context.reporter.tracers().folder().Read(question.name());
+  absl::StatusOr<std::string> content = context.tracers.folder().Read(question.name());
   if (content.ok()) report->add_files()->set_content(*std::move(content));
   return absl::OkStatus();
 }
 
 absl::Status DeleteTraceFile(const Context& context, const Question& question, Report* report) {
-  if (context.reporter.tracers().folder().Delete(question.name()).ok()) report->add_outcomes();
+  if (context.tracers.folder().Delete(question.name()).ok()) report->add_outcomes();
   return absl::OkStatus();
 }
 

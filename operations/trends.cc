@@ -8,7 +8,7 @@
 #include <map>
 #include <utility>
 
-#include "operations/reporter.h"
+#include "operations/statistics.h"
 
 namespace warren::operations {
 namespace {
@@ -54,8 +54,7 @@ bool IsValid(const reports::SampleRange& range) {
 }
 
 Trends Trends::OfNode(const Context& context, const reports::SampleRange& range) {
-  return {context.reporter.statistics().node_samples(), range.age(),
-          IsValid(range) ? range.interval() : 0};
+  return {context.statistics.node_samples(), range.age(), IsValid(range) ? range.interval() : 0};
 }
 
 Trends Trends::OfObjects(const Context& context, const reports::SampleRange& range,
@@ -64,7 +63,7 @@ Trends Trends::OfObjects(const Context& context, const reports::SampleRange& ran
   const bool fits =
       IsValid(range) &&
       (range.age() / range.interval() + 1) * static_cast<int64_t>(objects) <= kSamplesMax;
-  return {context.reporter.statistics().object_samples(), range.age(), fits ? range.interval() : 0};
+  return {context.statistics.object_samples(), range.age(), fits ? range.interval() : 0};
 }
 
 double Trends::LatestRate(ValueFn value) const {

@@ -62,9 +62,8 @@ HttpResponse CheckAlarms(const Context& context, const Request&) {
 }
 
 HttpResponse CheckLocalAlarms(const Context& context, const Request&) {
-  return JudgeAlarms(
-      operations::OwnAlarms(context, context.reporter.statistics().CurrentTotals().alarms),
-      "on the node");
+  return JudgeAlarms(operations::OwnAlarms(context, context.statistics.CurrentTotals().alarms),
+                     "on the node");
 }
 
 // ---- Listeners ----------------------------------------------------------------------------------

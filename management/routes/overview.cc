@@ -77,8 +77,8 @@ struct Sums {
 Sums OwnSums(const Context& context, const Request& request, const VisibleVhosts& visible) {
   Sums sums;
   const operations::QueueFigures figures = FiguresFor(context, request);
-  sums.queues = operations::TotalsOfVhosts(
-      figures, context.reporter.statistics().CurrentlyExpected(), visible.vhosts());
+  sums.queues =
+      operations::TotalsOfVhosts(figures, context.statistics.CurrentlyExpected(), visible.vhosts());
   for (const broker::VhostView* const vhost : visible.vhosts())
     figures.AddTraffic(*vhost, &sums.messages);
   const auto count_own = [&request](const auto& rows) {

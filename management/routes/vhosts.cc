@@ -22,7 +22,7 @@ class VhostRows {
       : context_(context),
         nodes_(context.Nodes()),
         figures_(FiguresFor(context, request)),
-        expected_(context.reporter.statistics().CurrentlyExpected()) {}
+        expected_(context.statistics.CurrentlyExpected()) {}
 
   json::object Make(const broker::VhostView& view, const Columns& columns) const {
     const cluster::Vhost& vhost = view.record();

@@ -2,12 +2,12 @@
 
 #include "operations/diagnosis/observation.h"
 #include "operations/diagnosis/rule.h"
-#include "operations/reporter.h"
+#include "operations/finding.h"
 
 namespace warren::operations {
 
 LastFindings::Pointer Diagnose(const Context& context, absl::Duration age_max) {
-  LastFindings& last = context.reporter.last_findings();
+  LastFindings& last = context.last_findings;
   if (LastFindings::Pointer known = last.NewerThan(context.clock.Now() - age_max)) return known;
   auto findings = std::make_shared<const Findings>(Judge(Observe(context)));
   last.Set(findings, context.clock.Now());

@@ -13,9 +13,9 @@
 #include "cluster/catalog/mirroring.h"
 #include "operations/backup_status.h"
 #include "operations/balance.h"
+#include "operations/cluster_events.h"
 #include "operations/diagnosis/rule.h"
 #include "operations/queues.h"
-#include "operations/reporter.h"
 #include "operations/standby.h"
 #include "replication/protocol/versions.h"
 
@@ -284,8 +284,7 @@ Observation Observe(const Context& context) {
     node.is_up = member.is_up;
     if (disks.IsStalled(member.record.node))
       node.stalled_seconds = disks.LogDelayOf(member.record.node);
-    node.unchanged_for =
-        seen.time - context.reporter.events().Since(node.name, node.is_up, seen.time);
+    node.unchanged_for = seen.time - context.events.Since(node.name, node.is_up, seen.time);
     for (const reports::Recent& recent : report.recent()) {
       if (recent.node() == node.name) node.recent = recent;
     }

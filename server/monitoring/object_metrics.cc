@@ -436,7 +436,7 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection,
                   [&](const QueueRow& row) { return !selection.HasQueue(*row.queue); });
   }
   if (wants(kQueueMetrics)) {
-    objects.samples = context.reporter.statistics().object_samples();
+    objects.samples = context.statistics.object_samples();
     objects.head_timestamps = operations::ReadHeadTimestamps(broker, context.clock, objects.queues);
   }
   if (wants(kConsumers)) objects.consumers = broker->ListConsumers();

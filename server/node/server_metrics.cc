@@ -38,7 +38,7 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
     node.deaths = context.broker.losses().deaths();
     if (context.host.HasStarted()) {
       node.vhosts = operations::ListVhostUse(context);
-      context.reporter.ledger_file().Load();
+      context.ledger_file.Load();
       node.losses = context.broker.losses().accounts();
     }
   }

@@ -63,8 +63,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     status->mutable_file_descriptors()->set_used(process.open_descriptors);
     status->mutable_file_descriptors()->set_limit(process.descriptors_max);
     PutTotals(totals, status->mutable_totals());
-    *status->mutable_load() =
-        operations::LoadOf(*admin_.context().reporter.statistics().node_samples());
+    *status->mutable_load() = operations::LoadOf(*admin_.context().statistics.node_samples());
     for (const api::Listener& row : host().Listeners(operations::Host::Expiry::kRead))
       *status->add_listeners() = row;
     return grpc::Status::OK;

@@ -16,7 +16,7 @@ class ReportAdmin final : public api::ReportAdmin::Service {
     if (!question.ParseFromString(request->question()))
       return {grpc::StatusCode::INVALID_ARGUMENT, "the question is malformed"};
     reports::Report report;
-    const absl::Status answered = admin_.context().reporter.Answer(question, &report);
+    const absl::Status answered = admin_.context().ask_here(question, &report);
     if (answered.ok()) WritePieces(report.SerializeAsString(), writer);
     return ToGrpc(answered);
   }
