@@ -7,8 +7,8 @@
 #include "broker/await_until.h"
 #include "broker/broker.h"
 #include "broker/catalog/stranded.h"
-#include "broker/lost_nodes.h"
 #include "broker/messages/message_position.h"
+#include "broker/settings/lost_nodes.h"
 
 namespace warren::broker {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/growing_timeout.h"
-#include "broker/cluster_name.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
 
 namespace warren::federation {

@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/text/percent_encoding.h"
-#include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "federation/move_link.h"
 #include "federation/queue_link.h"

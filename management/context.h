@@ -7,7 +7,7 @@
 
 #include "broker/local_client.h"
 #include "management/request.h"
-#include "operations/context.h"
+#include "operations/context/context.h"
 
 namespace warren::management {
 

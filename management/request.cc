@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
-#include "operations/trends.h"
+#include "operations/statistics/trends.h"
 
 namespace warren::management {
 namespace {

@@ -2,17 +2,17 @@ warren_library(
   NAME operations
   COLD
   SOURCES
-    access.cc
-    accounts.cc
-    backup_status.cc
-    balance.cc
-    batch_publisher.cc
-    catalog_differences.cc
-    clients.cc
-    cluster_events.cc
-    consumers.cc
-    context.cc
-    dead_letters.cc
+    clients/access.cc
+    definitions/accounts.cc
+    backup/backup_status.cc
+    statistics/balance.cc
+    messages/batch_publisher.cc
+    definitions/catalog_differences.cc
+    clients/clients.cc
+    statistics/cluster_events.cc
+    queues/consumers.cc
+    context/context.cc
+    messages/dead_letters.cc
     diagnosis/diagnose.cc
     diagnosis/observation.cc
     diagnosis/outcome.cc
@@ -60,56 +60,56 @@ warren_library(
     diagnosis/rules/unsafe_configuration.cc
     diagnosis/rules/vhost_quota.cc
     diagnosis/settings.cc
-    finding.cc
-    health.cc
-    holding_queues.cc
-    ledger_file.cc
-    links.cc
-    load_meter.cc
-    losses.cc
-    message_mover.cc
-    message_scan.cc
-    message_search.cc
-    mirrors.cc
-    missing_nodes.cc
-    node.cc
-    node_evacuation.cc
-    node_removal.cc
-    outcomes.cc
-    policy_notes.cc
-    preview.cc
-    queue_census.cc
-    queue_facts.cc
-    queue_requests.cc
-    queue_totals.cc
-    queue_type.cc
-    queue_type_rules.cc
-    queues.cc
-    quotas.cc
-    recent.cc
-    recovery.cc
-    recovery_plan.cc
-    redrive.cc
-    replicas.cc
+    status/finding.cc
+    status/health.cc
+    backup/holding_queues.cc
+    statistics/ledger_file.cc
+    status/links.cc
+    statistics/load_meter.cc
+    definitions/losses.cc
+    messages/message_mover.cc
+    messages/message_scan.cc
+    queues/message_search.cc
+    queues/mirrors.cc
+    context/missing_nodes.cc
+    status/node.cc
+    membership/node_evacuation.cc
+    membership/node_removal.cc
+    statistics/outcomes.cc
+    definitions/policy_notes.cc
+    definitions/preview.cc
+    statistics/queue_census.cc
+    statistics/queue_facts.cc
+    messages/queue_requests.cc
+    queues/queue_totals.cc
+    queues/queue_type.cc
+    queues/queue_type_rules.cc
+    queues/queues.cc
+    definitions/quotas.cc
+    status/recent.cc
+    membership/recovery.cc
+    membership/recovery_plan.cc
+    messages/redrive.cc
+    queues/replicas.cc
     reporter.cc
-    restore.cc
-    restore_additions.cc
-    samples.cc
-    standby.cc
-    standby_losses.cc
-    standby_roles.cc
-    statistics.cc
-    stop_advisor.cc
-    stream_access.cc
-    stream_clients.cc
-    stream_contents.cc
-    stream_lag.cc
-    streams.cc
-    trace_folder.cc
-    trace_format.cc
-    tracers.cc
-    traces.cc
-    trends.cc
+    backup/restore.cc
+    backup/restore_additions.cc
+    statistics/samples.cc
+    standby/standby.cc
+    standby/standby_losses.cc
+    standby/standby_roles.cc
+    statistics/statistics.cc
+    membership/stop_advisor.cc
+    messages/stream_access.cc
+    streams/stream_clients.cc
+    streams/stream_contents.cc
+    statistics/stream_lag.cc
+    streams/streams.cc
+    tracing/trace_folder.cc
+    tracing/trace_format.cc
+    tracing/tracers.cc
+    tracing/traces.cc
+    statistics/trends.cc
   DEPS
     warren::access warren::amqp10_conversion warren::broker_streams warren::message_admin_proto warren::standby_admin_proto warren::stream
     warren::backup_admin_proto warren::standby
@@ -119,8 +119,8 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recent_test.cc diagnosis/outcome_rules_test.cc diagnosis/rule_test.cc
-    queue_totals_test.cc queue_type_rules_test.cc
-    recovery_plan_test.cc restore_additions_test.cc samples_test.cc standby_test.cc
-    stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
+  SOURCES status/recent_test.cc diagnosis/outcome_rules_test.cc diagnosis/rule_test.cc
+    queues/queue_totals_test.cc queues/queue_type_rules_test.cc
+    membership/recovery_plan_test.cc backup/restore_additions_test.cc statistics/samples_test.cc standby/standby_test.cc
+    membership/stop_advisor_test.cc tracing/trace_folder_test.cc tracing/trace_format_test.cc statistics/trends_test.cc
   DEPS warren::operations warren::catalog_testing warren::log_disk_testing warren::test_support)

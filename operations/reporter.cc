@@ -3,8 +3,8 @@
 #include <array>
 #include <utility>
 
-#include "operations/answers.h"
-#include "operations/links.h"
+#include "operations/context/answers.h"
+#include "operations/status/links.h"
 
 namespace warren::operations {
 namespace {

@@ -4,13 +4,13 @@
 #include "absl/status/status.h"
 
 #include "base/logging/logger.h"
-#include "operations/cluster_events.h"
-#include "operations/context.h"
-#include "operations/finding.h"
-#include "operations/ledger_file.h"
-#include "operations/recent.h"
-#include "operations/statistics.h"
-#include "operations/tracers.h"
+#include "operations/context/context.h"
+#include "operations/statistics/cluster_events.h"
+#include "operations/statistics/ledger_file.h"
+#include "operations/statistics/statistics.h"
+#include "operations/status/finding.h"
+#include "operations/status/recent.h"
+#include "operations/tracing/tracers.h"
 
 namespace warren::operations {
 

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/uri.h"
-#include "broker/cluster_name.h"
 #include "broker/routing/stable_hash.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/shovel.h"
 #include "shovel/shovel_logic.h"

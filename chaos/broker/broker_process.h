@@ -12,9 +12,9 @@
 
 #include "base/callback.h"
 #include "base/rng.h"
-#include "broker/bootstrap.h"
 #include "broker/broker_core.h"
 #include "broker/partition_handler.h"
+#include "broker/settings/bootstrap.h"
 #include "chaos/broker/client_end.h"
 #include "chaos/broker/setup.h"
 #include "chaos/nodes/node.h"

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/config.h"
 #include "broker/ports/planted_bug.h"
+#include "broker/settings/config.h"
 #include "chaos/nodes/faults.h"
 #include "chaos/nodes/setup.h"
 #include "cluster/partitions/policy.h"

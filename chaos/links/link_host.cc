@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/cluster_name.h"
+#include "broker/settings/cluster_name.h"
 #include "federation/broker_platform.h"
 #include "fmt/format.h"
 #include "shovel/shovels.h"

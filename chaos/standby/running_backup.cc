@@ -7,8 +7,8 @@
 #include <utility>
 #include <variant>
 
-#include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
+#include "broker/settings/cluster_name.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/depot_watch.h"
 #include "cli/backup/memory_store.h"

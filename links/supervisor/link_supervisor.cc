@@ -24,7 +24,7 @@
 #include "base/threads/notification.h"
 #include "base/threads/thread_name.h"
 #include "base/threads/timed_wait.h"
-#include "broker/cluster_name.h"
+#include "broker/settings/cluster_name.h"
 #include "links/supervisor/http_poster.h"
 #include "links/supervisor/in_process_stream.h"
 #include "links/supervisor/link_lease.h"

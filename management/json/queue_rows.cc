@@ -6,8 +6,8 @@
 
 #include "cluster/definitions/table_json.h"
 #include "management/route.h"
-#include "operations/mirrors.h"
-#include "operations/stream_lag.h"
+#include "operations/queues/mirrors.h"
+#include "operations/statistics/stream_lag.h"
 
 namespace warren::management {
 namespace {

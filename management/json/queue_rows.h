@@ -16,7 +16,7 @@
 #include "management/http/columns.h"
 #include "management/json/row_json.h"
 #include "management/request.h"
-#include "operations/queues.h"
+#include "operations/queues/queues.h"
 
 namespace warren::management {
 

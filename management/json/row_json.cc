@@ -5,7 +5,7 @@
 #include "base/text/utf8.h"
 #include "cluster/definitions/table_json.h"
 #include "cluster/parameters/json_text.h"
-#include "operations/health.h"
+#include "operations/status/health.h"
 
 namespace warren::management {
 

@@ -6,8 +6,8 @@
 
 #include "management/context.h"
 #include "management/http/reply.h"
-#include "operations/queue_totals.h"
-#include "operations/trends.h"
+#include "operations/queues/queue_totals.h"
+#include "operations/statistics/trends.h"
 
 namespace warren::management {
 

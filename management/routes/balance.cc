@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "management/http/reply.h"
-#include "operations/balance.h"
+#include "operations/statistics/balance.h"
 
 namespace warren::management {
 namespace {

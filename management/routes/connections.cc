@@ -13,9 +13,9 @@
 #include "management/json/row_json.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/clients.h"
-#include "operations/consumers.h"
-#include "operations/stream_clients.h"
+#include "operations/clients/clients.h"
+#include "operations/queues/consumers.h"
+#include "operations/streams/stream_clients.h"
 
 namespace warren::management {
 namespace {

@@ -1,5 +1,5 @@
 // Routes that summarise a dead-letter queue, and return its messages.
-#include "operations/dead_letters.h"
+#include "operations/messages/dead_letters.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -10,7 +10,7 @@
 #include "management/http/body.h"
 #include "management/json/queue_rows.h"
 #include "management/route.h"
-#include "operations/redrive.h"
+#include "operations/messages/redrive.h"
 
 namespace warren::management {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "broker/messages/message.h"
 #include "management/testing/test_api.h"
-#include "operations/batch_publisher.h"
+#include "operations/messages/batch_publisher.h"
 
 namespace warren::management::testing {
 namespace {

@@ -16,7 +16,7 @@
 #include "management/http/reply.h"
 #include "management/json/preview_json.h"
 #include "management/route.h"
-#include "operations/preview.h"
+#include "operations/definitions/preview.h"
 
 namespace warren::management {
 namespace {

@@ -7,7 +7,7 @@
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/parameters.h"
-#include "operations/links.h"
+#include "operations/status/links.h"
 
 namespace warren::management {
 namespace {

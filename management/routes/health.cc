@@ -1,5 +1,5 @@
 // Routes for health checks: status 200 if the check succeeds, otherwise 503 with the reason.
-#include "operations/health.h"
+#include "operations/status/health.h"
 
 #include <algorithm>
 #include <boost/json/array.hpp>
@@ -16,7 +16,7 @@
 #include "cluster/catalog/pattern.h"
 #include "management/json/queue_rows.h"
 #include "management/route.h"
-#include "operations/mirrors.h"
+#include "operations/queues/mirrors.h"
 #include "operations/reporter.h"
 
 namespace warren::management {

@@ -19,8 +19,8 @@
 #include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/accounts.h"
-#include "operations/quotas.h"
+#include "operations/definitions/accounts.h"
+#include "operations/definitions/quotas.h"
 
 namespace warren::management {
 namespace {

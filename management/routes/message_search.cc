@@ -1,5 +1,5 @@
 // A route that finds messages in all queues of a virtual host.
-#include "operations/message_search.h"
+#include "operations/queues/message_search.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>

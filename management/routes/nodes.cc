@@ -12,7 +12,7 @@
 #include "management/json/versions.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/health.h"
+#include "operations/status/health.h"
 
 namespace warren::management {
 namespace {

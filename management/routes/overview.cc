@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/rabbitmq_version.h"
-#include "broker/cluster_name.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/parameters/json_text.h"
 #include "management/http/body.h"
 #include "management/json/exchange_types.h"
@@ -14,7 +14,7 @@
 #include "management/json/versions.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/replicas.h"
+#include "operations/queues/replicas.h"
 #include "operations/reporter.h"
 
 namespace warren::management {

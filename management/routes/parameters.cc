@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/definitions/import.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
@@ -20,7 +20,7 @@
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/limits.h"
-#include "operations/access.h"
+#include "operations/clients/access.h"
 
 namespace warren::management {
 namespace {

@@ -15,7 +15,7 @@
 #include "management/json/queue_rows.h"
 #include "management/json/selected_messages.h"
 #include "management/route.h"
-#include "operations/stream_access.h"
+#include "operations/messages/stream_access.h"
 
 namespace warren::management {
 namespace {

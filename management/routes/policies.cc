@@ -20,9 +20,9 @@
 #include "management/list.h"
 #include "management/policy_turns.h"
 #include "management/route.h"
-#include "operations/accounts.h"
-#include "operations/policy_notes.h"
-#include "operations/preview.h"
+#include "operations/definitions/accounts.h"
+#include "operations/definitions/policy_notes.h"
+#include "operations/definitions/preview.h"
 
 namespace warren::management {
 namespace {

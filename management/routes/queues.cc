@@ -7,16 +7,16 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/client_id.h"
+#include "broker/clients/client_id.h"
 #include "broker/local_client.h"
 #include "management/http/body.h"
 #include "management/json/preview_json.h"
 #include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/mirrors.h"
-#include "operations/queue_type.h"
-#include "operations/stream_lag.h"
+#include "operations/queues/mirrors.h"
+#include "operations/queues/queue_type.h"
+#include "operations/statistics/stream_lag.h"
 
 namespace warren::management {
 namespace {

@@ -1,5 +1,5 @@
 // Routes for replicas of quorum queues and streams.
-#include "operations/replicas.h"
+#include "operations/queues/replicas.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>

@@ -13,7 +13,7 @@
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/parameters.h"
-#include "operations/links.h"
+#include "operations/status/links.h"
 #include "shovel/shovel_status.h"
 
 namespace warren::management {

@@ -1,5 +1,5 @@
 // The routes for the pair of an active cluster and its standby, and for backups.
-#include "operations/standby.h"
+#include "operations/standby/standby.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 
 #include "management/http/body.h"
 #include "management/route.h"
-#include "operations/backup_status.h"
+#include "operations/backup/backup_status.h"
 
 namespace warren::management {
 namespace {

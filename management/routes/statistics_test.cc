@@ -1,4 +1,4 @@
-#include "operations/statistics.h"
+#include "operations/statistics/statistics.h"
 
 #include <map>
 #include <string>

@@ -1,6 +1,6 @@
 // Routes for the publishers, consumers and offsets of streams, and for super streams. The routes
 // for connections of the stream protocol are in connections.cc.
-#include "operations/streams.h"
+#include "operations/streams/streams.h"
 
 #include <boost/json/object.hpp>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/stream_clients.h"
+#include "operations/streams/stream_clients.h"
 
 namespace warren::management {
 namespace {

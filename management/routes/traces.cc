@@ -20,8 +20,8 @@
 #include "management/list.h"
 #include "management/login.h"
 #include "management/route.h"
-#include "operations/access.h"
-#include "operations/tracers.h"
+#include "operations/clients/access.h"
+#include "operations/tracing/tracers.h"
 
 namespace warren::management {
 namespace {

@@ -12,8 +12,8 @@
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/access.h"
-#include "operations/accounts.h"
+#include "operations/clients/access.h"
+#include "operations/definitions/accounts.h"
 
 namespace warren::management {
 namespace {

@@ -8,7 +8,7 @@
 #include "management/json/queue_rows.h"
 #include "management/list.h"
 #include "management/route.h"
-#include "operations/accounts.h"
+#include "operations/definitions/accounts.h"
 #include "operations/reporter.h"
 
 namespace warren::management {

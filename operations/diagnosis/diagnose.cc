@@ -2,7 +2,7 @@
 
 #include "operations/diagnosis/observation.h"
 #include "operations/diagnosis/rule.h"
-#include "operations/finding.h"
+#include "operations/status/finding.h"
 
 namespace warren::operations {
 

@@ -3,8 +3,8 @@
 
 #include "absl/time/time.h"
 
-#include "operations/context.h"
-#include "operations/finding.h"
+#include "operations/context/context.h"
+#include "operations/status/finding.h"
 
 namespace warren::operations {
 

@@ -11,12 +11,12 @@
 
 #include "broker/topology/migrating_queue.h"
 #include "cluster/catalog/mirroring.h"
-#include "operations/backup_status.h"
-#include "operations/balance.h"
-#include "operations/cluster_events.h"
+#include "operations/backup/backup_status.h"
 #include "operations/diagnosis/rule.h"
-#include "operations/queues.h"
-#include "operations/standby.h"
+#include "operations/queues/queues.h"
+#include "operations/standby/standby.h"
+#include "operations/statistics/balance.h"
+#include "operations/statistics/cluster_events.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::operations {

@@ -13,12 +13,12 @@
 
 #include "broker/limits/largest_vhosts.h"
 #include "cluster/catalog/unfinished_restore.h"
-#include "operations/context.h"
+#include "operations/context/context.h"
+#include "operations/definitions/policy_notes.h"
+#include "operations/definitions/quotas.h"
 #include "operations/diagnosis/outcome.h"
 #include "operations/diagnosis/settings.h"
-#include "operations/finding.h"
-#include "operations/policy_notes.h"
-#include "operations/quotas.h"
+#include "operations/status/finding.h"
 #include "proto/backup_admin.pb.h"
 #include "proto/standby_admin.pb.h"
 

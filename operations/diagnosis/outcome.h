@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 
 #include "broker/accounting/recurrences.h"
-#include "operations/host.h"
+#include "operations/context/host.h"
 #include "queue/balance.h"
 
 namespace warren::operations {

@@ -15,7 +15,7 @@
 #include "base/text/text.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "operations/diagnosis/rule.h"
-#include "operations/recent.h"
+#include "operations/status/recent.h"
 
 namespace warren::operations {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 
 #include "operations/diagnosis/observation.h"
-#include "operations/finding.h"
+#include "operations/status/finding.h"
 
 namespace warren::operations {
 

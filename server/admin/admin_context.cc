@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/clock.h"
-#include "operations/policy_notes.h"
+#include "operations/definitions/policy_notes.h"
 #include "proto/admin_metadata.h"
 
 namespace warren::server {

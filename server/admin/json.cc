@@ -8,7 +8,7 @@
 
 #include "base/status_macros.h"
 #include "cluster/definitions/table_json.h"
-#include "operations/accounts.h"
+#include "operations/definitions/accounts.h"
 
 namespace warren::server {
 

@@ -4,7 +4,7 @@
 
 #include "base/threads/thread_name.h"
 #include "base/threads/timed_wait.h"
-#include "broker/lost_nodes.h"
+#include "broker/settings/lost_nodes.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/recovery_files.h"
 #include "server/cluster/seeds.h"

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text/text.h"
-#include "broker/shard_broker.h"
+#include "broker/shard/shard_broker.h"
 #include "protocols/amqp091/connection.h"
 #include "protocols/stomp/connection.h"
 #include "protocols/stream/connection.h"

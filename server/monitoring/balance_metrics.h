@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "broker/totals.h"
+#include "broker/shard/totals.h"
 #include "server/monitoring/metrics_text.h"
 #include "server/monitoring/node_metrics.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "operations/diagnosis/rule.h"
-#include "operations/queue_facts.h"
+#include "operations/statistics/queue_facts.h"
 
 namespace warren::server {
 namespace {

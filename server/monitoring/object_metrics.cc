@@ -10,11 +10,11 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 
-#include "broker/client_id.h"
+#include "broker/clients/client_id.h"
 #include "broker/ports/connection_name.h"
 #include "cluster/catalog/records/records.h"
-#include "operations/queue_facts.h"
 #include "operations/reporter.h"
+#include "operations/statistics/queue_facts.h"
 #include "server/monitoring/balance_metrics.h"
 #include "server/monitoring/diagnosis_metrics.h"
 

@@ -12,9 +12,9 @@
 
 #include "broker/broker.h"
 #include "net/http/query.h"
-#include "operations/context.h"
-#include "operations/samples.h"
-#include "operations/stream_lag.h"
+#include "operations/context/context.h"
+#include "operations/statistics/samples.h"
+#include "operations/statistics/stream_lag.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {

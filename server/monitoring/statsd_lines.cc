@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text/text.h"
-#include "operations/samples.h"
+#include "operations/statistics/samples.h"
 
 namespace warren::server {
 namespace {

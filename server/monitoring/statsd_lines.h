@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/totals.h"
+#include "broker/shard/totals.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {

@@ -9,7 +9,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/growing_timeout.h"
-#include "operations/host.h"
+#include "operations/context/host.h"
 #include "server/admin/admin_context.h"
 #include "server/cluster/peer_admin_clients.h"
 #include "server/config/config.h"

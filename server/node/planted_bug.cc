@@ -7,7 +7,7 @@
 #include "base/planted_bug.h"
 #include "base/threads/notification.h"
 #include "broker/access/late_backend.h"
-#include "broker/config.h"
+#include "broker/settings/config.h"
 #include "replication/node.h"
 
 namespace warren::server {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/status_macros.h"
-#include "broker/bootstrap_check.h"
-#include "broker/config.h"
+#include "broker/settings/bootstrap_check.h"
+#include "broker/settings/config.h"
 #include "net/tls_context.h"
 #include "replication/transport/grpc/tls.h"
 #include "server/cluster/formation.h"

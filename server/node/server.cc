@@ -12,7 +12,7 @@
 #include "broker/ports/connection_name.h"
 #include "broker/standalone_transport.h"
 #include "cluster/parameters/migration.h"
-#include "operations/health.h"
+#include "operations/status/health.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
 #include "server/cluster/recovery_files.h"

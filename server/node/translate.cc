@@ -18,7 +18,7 @@
 
 #include "base/process/control_group.h"
 #include "base/status_macros.h"
-#include "broker/config.h"
+#include "broker/settings/config.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/parameters/configured_shovel.h"
 #include "replication/node.h"

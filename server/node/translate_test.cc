@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/config.h"
+#include "broker/settings/config.h"
 #include "replication/node.h"
 #include "shovel/shovels.h"
 #include "tests/support/status_matchers.h"

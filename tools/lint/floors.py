@@ -62,8 +62,8 @@ MAY_READ_PERMISSIONS = [
     # Code that lists or edits them.
     "cluster/definitions",
     "broker/events/catalog_events.cc",
-    "operations/catalog_differences.cc",
-    "operations/restore_additions.cc",  # Names those that a restore leaves out.
+    "operations/definitions/catalog_differences.cc",
+    "operations/backup/restore_additions.cc",  # Names those that a restore leaves out.
     "management/routes/permissions.cc",
     "management/routes/users.cc",
     "chaos/broker/limited_user.cc",  # Edits them, and reads them back.

@@ -148,7 +148,7 @@ std::string_view SetAsideCauseName(SetAside::Cause cause);
 
 // Returns whether this global parameter describes one cluster, so that no standby copies it.
 bool IsLocalParameter(std::string_view name);
-// One of them; see operations/backup_status.h.
+// One of them; see operations/backup/backup_status.h.
 inline constexpr char kLastBackupParameter[] = "internal_last_backup";
 // Another one. It changes when queues may have lost their latest messages.
 inline constexpr char kHistoryParameter[] = "queue_history";

@@ -2,7 +2,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "operations/diagnosis/rule.h"
-#include "operations/recent.h"
+#include "operations/status/recent.h"
 
 namespace warren::operations {
 

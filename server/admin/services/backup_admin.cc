@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
+#include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
-#include "operations/backup_status.h"
-#include "operations/restore.h"
+#include "operations/backup/backup_status.h"
+#include "operations/backup/restore.h"
 #include "proto/backup_admin.grpc.pb.h"
 #include "replication/protocol/versions.h"
 #include "server/admin/services.h"

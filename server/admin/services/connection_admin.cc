@@ -4,8 +4,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-#include "broker/client_id.h"
-#include "operations/clients.h"
+#include "broker/clients/client_id.h"
+#include "operations/clients/clients.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/feature_flags.h"
-#include "broker/cluster_name.h"
+#include "broker/settings/cluster_name.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 #include "server/config/value.h"

@@ -5,7 +5,7 @@
 #include "federation/link_data.h"
 #include "federation/link_json.h"
 #include "federation/provider.h"
-#include "operations/links.h"
+#include "operations/status/links.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/link_control.h"
 #include "server/admin/services.h"

@@ -10,7 +10,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/status_macros.h"
-#include "operations/node_evacuation.h"
+#include "operations/membership/node_evacuation.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 #include "server/cluster/join_client.h"

@@ -1,10 +1,10 @@
 #include <string>
 
-#include "operations/consumers.h"
-#include "operations/dead_letters.h"
-#include "operations/message_search.h"
-#include "operations/redrive.h"
-#include "operations/stream_contents.h"
+#include "operations/messages/dead_letters.h"
+#include "operations/messages/redrive.h"
+#include "operations/queues/consumers.h"
+#include "operations/queues/message_search.h"
+#include "operations/streams/stream_contents.h"
 #include "proto/message_admin.grpc.pb.h"
 #include "server/admin/services.h"
 

@@ -6,7 +6,7 @@
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/migration.h"
-#include "operations/accounts.h"
+#include "operations/definitions/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 

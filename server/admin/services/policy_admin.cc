@@ -5,7 +5,7 @@
 #include "base/status_macros.h"
 #include "broker/ports/reply_status.h"
 #include "cluster/catalog/mirroring.h"
-#include "operations/accounts.h"
+#include "operations/definitions/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/change_requests.h"
 #include "server/admin/json.h"

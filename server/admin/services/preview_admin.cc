@@ -1,9 +1,9 @@
 // PreviewAdmin: dry runs of other services' calls.
 #include <utility>
 
-#include "operations/node_removal.h"
-#include "operations/preview.h"
-#include "operations/queue_type.h"
+#include "operations/definitions/preview.h"
+#include "operations/membership/node_removal.h"
+#include "operations/queues/queue_type.h"
 #include "proto/preview.grpc.pb.h"
 #include "server/admin/change_requests.h"
 #include "server/admin/services.h"

@@ -1,4 +1,4 @@
-#include "operations/recovery.h"
+#include "operations/membership/recovery.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 

@@ -1,4 +1,4 @@
-#include "operations/replicas.h"
+#include "operations/queues/replicas.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 

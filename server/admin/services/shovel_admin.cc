@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "operations/links.h"
+#include "operations/status/links.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/link_control.h"
 #include "server/admin/services.h"

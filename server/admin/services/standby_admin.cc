@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "operations/standby.h"
+#include "operations/standby/standby.h"
 #include "proto/standby_admin.grpc.pb.h"
 #include "server/admin/services.h"
 

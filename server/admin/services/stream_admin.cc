@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/ports/reply_status.h"
-#include "operations/stream_clients.h"
-#include "operations/streams.h"
+#include "operations/streams/stream_clients.h"
+#include "operations/streams/streams.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 #include "server/config/value.h"

@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/access/password.h"
-#include "operations/access.h"
-#include "operations/accounts.h"
+#include "operations/clients/access.h"
+#include "operations/definitions/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "operations/accounts.h"
-#include "operations/quotas.h"
+#include "operations/definitions/accounts.h"
+#include "operations/definitions/quotas.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "operations/backup/restore.h"
 #include "operations/diagnosis/rule.h"
-#include "operations/restore.h"
 
 namespace warren::operations {
 namespace {

@@ -1,0 +1,49 @@
+// Ends the holding queues of a restore; see cluster/catalog/unfinished_restore.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+#include "cluster/catalog/records/command.h"
+#include "cluster/catalog/unfinished_restore.h"
+#include "operations/context/context.h"
+
+namespace warren::operations {
+
+struct HoldingQueue {
+  broker::QueuePointer queue{};
+  std::string target_name{};
+  broker::QueuePointer target{};  // Null if it is missing.
+};
+struct HandOver {
+  HoldingQueue holder{};  // Its target must exist.
+  std::vector<cluster::Step> bindings{};
+};
+
+// Returns those whose targets `scope` includes.
+std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
+                                            const cluster::UnfinishedRestore& scope);
+// Returns those whose targets the restore has completed, ordered by their groups, which follow
+// `after`.
+std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
+                                                const cluster::UnfinishedRestore& scope,
+                                                uint64_t after);
+
+// The following functions may be repeated after any interruption.
+
+// Moves the messages of each holding queue to its target, as far as they fit, and replaces its
+// bindings with those of the target in one command. Deletes it if it is empty then. Works on
+// several queues at once, and begins no more after a failure. The target's publishers may then wait
+// until a repetition, or until the restore `scope` ends.
+absl::Status HandOverToTargets(const Context& context, std::vector<HandOver> hand_overs,
+                               const cluster::UnfinishedRestore& scope, broker::Auditor* by);
+
+// Removes its bindings, and deletes it if it is known to be empty. Returns whether it is gone.
+absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,
+                                       broker::Auditor* by);
+
+}  // namespace warren::operations

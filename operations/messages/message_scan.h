@@ -1,0 +1,54 @@
+// MessageScan: reads the messages of queues without delivering them, within fixed limits.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+
+#include "amqp/properties.h"
+#include "operations/context/context.h"
+
+namespace warren::operations {
+
+// Borrowed during the visit.
+struct ScannedMessage {
+  std::string_view state;            // "ready", "unacked", or "stream"
+  std::optional<uint64_t> position;  // From 1, as for `warrenctl peek`. None for "unacked".
+  std::string_view routing_key;
+  amqp::PropertiesView properties;
+};
+
+// One for each request: the limits apply to all its queues together. Borrows the context.
+class MessageScan {
+ public:
+  static constexpr uint64_t kMessagesMax = 100'000;
+  static constexpr uint64_t kBytesMax = uint64_t{256} << 20;
+  static constexpr absl::Duration kTimeMax = absl::Seconds(5);
+
+  explicit MessageScan(const Context& context)
+      : context_(context), until_(context.clock.Now() + kTimeMax) {}
+
+  // Visits the ready and the unacknowledged messages once each, in no particular order, until
+  // `visit` returns false or a limit is reached. Of a long queue, it visits those near the head.
+  // Returns whether the queue has no other messages, such as delayed ones. A message that returns
+  // to the queue meanwhile can be missed.
+  using VisitFn = absl::FunctionRef<bool(const ScannedMessage&)>;
+  absl::StatusOr<bool> Visit(const broker::QueuePointer& queue, VisitFn visit);
+
+  bool IsOver() const;  // A limit is reached, or the caller has gone.
+  uint64_t scanned() const { return scanned_; }
+
+ private:
+  class QueueReader;
+  absl::StatusOr<bool> VisitStream(const broker::QueuePointer& queue, VisitFn visit);
+
+  const Context& context_;
+  const base::MonotonicTime until_;
+  uint64_t scanned_ = 0;
+  uint64_t bytes_ = 0;
+};
+
+}  // namespace warren::operations
