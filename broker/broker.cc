@@ -18,6 +18,7 @@
 #include "broker/await_until.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/resource_reader.h"
+#include "broker/ports/group_kinds.h"
 #include "broker/standalone_transport.h"
 
 namespace warren::broker {
@@ -139,12 +140,11 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   replication::NodePlatform platform = platform_;
   platform.dead_letters = core_.get();
   platform.queue_events = core_.get();
-  for (const auto kind :
-       {replication::GroupKind::kCatalog, replication::GroupKind::kStream,
-        replication::GroupKind::kQueueCopy, replication::GroupKind::kStreamCopy}) {
-    platform.machines[kind] = [this, kind](replication::Group* group) {
-      return core_->MakeMachine(kind, group);
-    };
+  for (const auto& [kind, traits] : kGroupKinds) {
+    platform.machines[kind] = {
+        .make = [this,
+                 of = kind](replication::Group* group) { return core_->MakeMachine(of, group); },
+        .traits = traits};
   }
   if (!platform.transport) platform.transport = StandaloneTransport();
   WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)),

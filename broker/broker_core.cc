@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/access/catalog_backend.h"
+#include "broker/ports/group_kinds.h"
 #include "broker/standby/copies/copy_replica.h"
 #include "broker/streams/replica.h"
 
@@ -68,7 +69,7 @@ std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::
     return std::make_unique<CopyReplica>(kind, group, shared_.logger, config_.flows.planted_bug,
                                          disk_room);
   }
-  if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
+  if (kind != kStreamKind) return catalog_.MakeMachine(kind, group);
   const auto find_share = [this, id = group->group()] { return HomeOf(id).ReadShareOf(id); };
   const auto on_dropped = [this, id = group->group()](uint64_t entries) {
     HomeOf(id).OnDiscarded(id, queue::Departure::kDuplicate, entries);

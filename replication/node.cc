@@ -38,13 +38,13 @@ absl::Status CheckMessageSize(const NodeConfig& config, size_t message_bytes_max
 }
 
 // Returns all kinds of state machines for one shard, whose queues share their scratch memory.
-std::map<GroupKind, MakeMachineFn> WithQueues(const QueueReplicaConfig& config,
-                                              const NodePlatform& platform) {
+MachineKinds WithQueues(const QueueReplicaConfig& config, const NodePlatform& platform) {
   const QueueEventSinks sinks{.dead_letters = platform.dead_letters,
                               .events = platform.queue_events};
-  std::map<GroupKind, MakeMachineFn> machines = platform.machines;
-  machines[GroupKind::kQueue] = [config, sinks,
-                                 scratch = std::make_shared<QueueScratch>()](Group* group) {
+  MachineKinds machines = platform.machines;
+  machines[GroupKind::kQueue].traits = kQueueTraits;
+  machines[GroupKind::kQueue].make = [config, sinks,
+                                      scratch = std::make_shared<QueueScratch>()](Group* group) {
     return std::make_unique<QueueReplica>(config, group, sinks, scratch);
   };
   return machines;
@@ -125,8 +125,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(NodeConfig config, NodePlatform
   if (const std::vector<std::string> faults = config.Faults(); !faults.empty()) {
     return absl::InvalidArgumentError(absl::StrJoin(faults, "; "));
   }
-  for (const auto& [kind, make] : platform.machines) {
-    if (kind > GroupKind::kQueue && make) continue;
+  for (const auto& [kind, machine] : platform.machines) {
+    if (kind > GroupKind::kQueue && machine.make) continue;
     return absl::InvalidArgumentError(
         absl::StrCat("node: kind ", static_cast<int>(kind),
                      " of state machines is reserved or has no function"));
@@ -151,7 +151,9 @@ absl::Status Node::Start() {
   log_platform.listener = dispatcher_.get();
   log_platform.logger = platform_.logger;
   log_platform.random = Random;
-  log_platform.is_stream = IsOfStream;
+  log_platform.uses_files = [this](const raft::Snapshot& snapshot) {
+    return TraitsOf(platform_.machines, snapshot).stores_entries_in_files;
+  };
   // The shards are created before any write completes; groups are added later.
   WARREN_ASSIGN_OR_RETURN(log_,
                           log::ThreadedLog::Open(config_.log, std::move(log_platform), &recovery_));
@@ -247,11 +249,7 @@ absl::Status Node::StartShards() {
     shard_platform.shard = shard;
     ports_.push_back(std::make_unique<Ports>(this, readers_[shard % readers_.size()].get()));
     shard_platform.ports = ports_.back().get();
-    const auto machines = WithQueues(config_.queues, platform_);
-    shard_platform.has_kind = [machines](GroupKind kind) { return machines.contains(kind); };
-    shard_platform.machines = [machines](GroupKind kind, Group* group) {
-      return machines.contains(kind) ? machines.at(kind)(group) : nullptr;
-    };
+    shard_platform.machines = WithQueues(config_.queues, platform_);
     shards_.push_back(std::make_unique<ShardThread>(
         config_.host, shard_platform,
         platform_.waiters.empty() ? nullptr : platform_.waiters[shard]));

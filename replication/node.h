@@ -84,9 +84,8 @@ struct NodePlatform {
   // serve sockets. The objects must outlive the node. If empty, the shards only wait for posted
   // items.
   std::vector<base::LoopWaiter*> waiters;
-  // The kinds of state machines besides queues. For a SimpleMachine use Replicate(). Applications
-  // choose kinds from 64 to 255; Warren's own are below. Kinds are stored on disk: never reuse one.
-  std::map<GroupKind, MakeMachineFn> machines;
+  // The kinds of state machines besides queues. For a SimpleMachine use Replicate().
+  MachineKinds machines;
   // Called once, on any thread, when the disk has failed; nothing is durable from then on. By
   // default the process is aborted.
   std::function<void(const absl::Status&)> failed;

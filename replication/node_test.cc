@@ -243,6 +243,7 @@ TEST(NodeTest, RunningNodeThatMissesTheCreationOfAGroupVotes) {
   const GroupId group(kGroup);
   GroupSpec spec;
   spec.group = group;
+  spec.kind = GroupKind::kQueue;
   for (const NodeId node : cluster.All()) spec.voters.Insert(node);
   spec.state = QueueReplica::InitialState({});
   const ShardNo owner = cluster[4].ShardOfGroup(group);

@@ -75,9 +75,15 @@ class ClockThatStopsTheDisk final : public base::Clock {
 
 class StreamRepairTest : public ::testing::Test {
  protected:
+  static constexpr GroupTraits kTraitsOfAStream = {.announces_commits = true,
+                                                   .stores_entries_in_files = true,
+                                                   .continues_after_lost_entries = true};
   static constexpr GroupId kStream{7};
   static constexpr uint64_t kLast = 200;
   static constexpr uint64_t kVictim = 3;
+
+  explicit StreamRepairTest(GroupKind kind = GroupKind{77}, GroupTraits traits = kTraitsOfAStream)
+      : kind_(kind), traits_(traits) {}
 
   TestClusterOptions Options() {
     TestClusterOptions options;
@@ -93,13 +99,14 @@ class StreamRepairTest : public ::testing::Test {
     };
     options.platform = [this](NodePlatform& platform) {
       if (starting_ == kVictim) platform.clock = &victims_clock_;
-      platform.machines[GroupKind::kStream] = [](Group*) { return std::make_unique<KeepsAll>(); };
+      platform.machines[kind_] = {.make = [](Group*) { return std::make_unique<KeepsAll>(); },
+                                  .traits = traits_};
     };
     return options;
   }
 
   void SetUp() override {
-    GroupSpec spec = {.group = kStream, .kind = GroupKind::kStream, .voters = {}, .state = "0"};
+    GroupSpec spec = {.group = kStream, .kind = kind_, .voters = {}, .state = "0"};
     for (const NodeId node : cluster_.All()) spec.voters.Insert(node);
     base::Notification created;
     cluster_[1].Post(cluster_[1].ShardOfGroup(kStream), [&](Shard& shard) {
@@ -117,7 +124,10 @@ class StreamRepairTest : public ::testing::Test {
           for (int i = 0; i < 4; ++i) group.Propose(std::span(&sealed, 1));
         });
       }
-      return applied >= kLast && cluster_[kVictim].LogStatistics().stream_bytes_written > 1'000'000;
+      const log::LogStats log = cluster_[kVictim].LogStatistics();
+      const bool uses_files = traits_.stores_entries_in_files;
+      return applied >= kLast &&
+             (uses_files ? log.entry_file_bytes_written : log.store_bytes_moved) > 1'000'000;
     }));
     ASSERT_TRUE(cluster_.WaitUntilAlike(kStream.value()));
   }
@@ -157,10 +167,33 @@ class StreamRepairTest : public ::testing::Test {
     EXPECT_EQ((*read)->size(), indexes.size());
   }
 
+  const GroupKind kind_;
+  const GroupTraits traits_;
   uint64_t starting_ = 0;
   ClockThatStopsTheDisk victims_clock_;
   TestCluster cluster_{3, Options()};
 };
+
+using GroupTraitsTest = StreamRepairTest;
+
+TEST_F(GroupTraitsTest, EntriesOfAnOwnKindWithTheTraitsOfAStreamGoToFiles) {
+  EXPECT_GT(std::filesystem::file_size(OldestFile()), 16'000u);
+  cluster_.Stop(kVictim);
+  cluster_.Start(kVictim);
+  EXPECT_GT(cluster_[kVictim].LogStatistics().entry_file_bytes_on_disk, 0u);
+  ExpectVictimReadsAll();
+}
+
+// Warren's streams have the kind 3.
+class KindWithoutTraitsTest : public StreamRepairTest {
+ protected:
+  KindWithoutTraitsTest() : StreamRepairTest(GroupKind{3}, {}) {}
+};
+
+TEST_F(KindWithoutTraitsTest, NumberOfAKindSelectsNoRules) {
+  EXPECT_EQ(cluster_[kVictim].LogStatistics().entry_file_bytes_written, 0u);
+  ExpectVictimReadsAll();
+}
 
 // Without snapshots, the entries of a stream would be moved to the store instead of to its files.
 TEST_F(StreamRepairTest, LeaderWithALaggingDiskTakesSnapshots) {

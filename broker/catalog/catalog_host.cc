@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/ports/group_kinds.h"
 #include "cluster/catalog/records/refusals.h"
 #include "replication/protocol/versions.h"
 
@@ -52,7 +53,7 @@ CatalogHost::CatalogHost(TopologyPublisher* publisher, std::vector<CatalogListen
 
 std::unique_ptr<replication::StateMachine> CatalogHost::MakeMachine(GroupKind kind,
                                                                     GroupHandle* group) {
-  if (kind != GroupKind::kCatalog) return nullptr;
+  if (kind != kCatalogKind) return nullptr;
   auto machine = std::make_unique<CatalogMachine>(group, this, logger_, planted_bug_);
   machine_ = machine.get();
   own_ = std::make_unique<OverlayHost>(disk_, group->self(), logger_);
@@ -74,7 +75,7 @@ void CatalogHost::Begin(replication::ShardedNode* node, CatalogBeginning beginni
     if (shard.Find(kCatalogGroup) != nullptr || !beginning.founds) return begun(absl::OkStatus());
     replication::GroupSpec spec;
     spec.group = kCatalogGroup;
-    spec.kind = GroupKind::kCatalog;
+    spec.kind = kCatalogKind;
     spec.voters.Insert(shard.self());
     spec.state = CatalogMachine::InitialState();
     shard.CreateOnAll(std::move(spec), timeout, std::move(begun));

@@ -165,7 +165,7 @@ void CatalogMachine::Propose() {
 // For the planted bug: answers a binding when it is proposed.
 void CatalogMachine::AnswerTooEarly(const Asked& asked) {
   raft::Entry entry{.id = {}, .time = {}, .payload = asked.payload.bytes};
-  if (!replication::TicketOf(replication::GroupKind::kCatalog, entry.payload).IsNone()) {
+  if (!replication::TicketOf(entry.payload).IsNone()) {
     entry = replication::WithoutTicket(entry);
   }
   const auto command = cluster::DecodeCommand(entry.payload.view());

@@ -9,6 +9,7 @@
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/catalog/stranded.h"
+#include "broker/ports/group_kinds.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::broker {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/ports/group_kinds.h"
 #include "broker/standby/copies/copy_replica.h"
 #include "broker/streams/copied_stream.h"
 #include "broker/streams/replica.h"
@@ -25,7 +26,7 @@ const streams::Machine& StreamOf(const StateMachine& machine) {
 }
 
 constexpr QueueMachineType kStreamType = {
-    .kind = GroupKind::kStream,
+    .kind = kStreamKind,
     .initial_state = &streams::Replica::InitialState,
     .counts = [](const StateMachine& machine) { return StreamOf(machine).GetCounts(); },
     .balance = [](const StateMachine&) -> const queue::Balance* { return nullptr; },
@@ -64,7 +65,7 @@ constexpr QueueMachineType kCopyType = {
     .kind = kKind,
     .initial_state =
         [](const queue::QueueConfig& config) {
-          const QueueMachineType& type = kKind == GroupKind::kStreamCopy ? kStreamType : kQueueType;
+          const QueueMachineType& type = kKind == kStreamCopyKind ? kStreamType : kQueueType;
           return CopyReplica::InitialState(type.initial_state(config));
         },
     .counts =
@@ -72,7 +73,7 @@ constexpr QueueMachineType kCopyType = {
           return static_cast<const CopyReplica&>(machine).GetCounts();
         },
     .balance = [](const StateMachine& machine) -> const queue::Balance* {
-      if (kKind != GroupKind::kQueueCopy) return nullptr;
+      if (kKind != kQueueCopyKind) return nullptr;
       return static_cast<const standby::CopiedQueue&>(CopyIn(machine)).machine().GetBalance();
     },
     .memory_bytes = [](const StateMachine& machine) { return CopyIn(machine).MemoryBytes(); },
@@ -80,7 +81,7 @@ constexpr QueueMachineType kCopyType = {
       return CopyIn(machine).config();
     },
     .stream_status = [](const StateMachine& machine) -> std::optional<StreamStatus> {
-      if (kKind != GroupKind::kStreamCopy) return std::nullopt;
+      if (kKind != kStreamCopyKind) return std::nullopt;
       return static_cast<const streams::CopiedStream&>(CopyIn(machine)).machine().GetStatus();
     },
     .confirm_dead_letters = kStreamType.confirm_dead_letters};
@@ -88,16 +89,14 @@ constexpr QueueMachineType kCopyType = {
 }  // namespace
 
 const QueueMachineType& TypeOf(const cluster::Queue& queue) {
-  if (queue.traits().is_stream)
-    return queue.copy_of ? kCopyType<GroupKind::kStreamCopy> : kStreamType;
-  return queue.copy_of ? kCopyType<GroupKind::kQueueCopy> : kQueueType;
+  if (queue.traits().is_stream) return queue.copy_of ? kCopyType<kStreamCopyKind> : kStreamType;
+  return queue.copy_of ? kCopyType<kQueueCopyKind> : kQueueType;
 }
 
 const QueueMachineType* FindTypeOf(const replication::Group& group) {
   if (group.machine() == nullptr) return nullptr;
   for (const QueueMachineType* const type :
-       {&kQueueType, &kStreamType, &kCopyType<GroupKind::kQueueCopy>,
-        &kCopyType<GroupKind::kStreamCopy>}) {
+       {&kQueueType, &kStreamType, &kCopyType<kQueueCopyKind>, &kCopyType<kStreamCopyKind>}) {
     if (type->kind == group.kind()) return type;
   }
   return nullptr;

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/queue_types.h"
 #include "broker/limits/message_memory.h"
+#include "broker/ports/group_kinds.h"
 #include "replication/protocol/versions.h"
 #include "replication/session/queue_replica.h"
 
@@ -27,7 +28,7 @@ constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
 // For a queue, assumes the longest ids. The first few are free, so that an empty vhost shows 0.
 uint64_t MemoryOfIds(const replication::Group& group, const QueueMachineType& type,
                      const queue::Counts& counts) {
-  const bool is_stream = group.kind() == replication::GroupKind::kStream;
+  const bool is_stream = group.kind() == kStreamKind;
   const uint64_t bytes = is_stream ? type.memory_bytes(*group.machine())
                                    : counts.deduplication_ids * 384 + counts.producers * 1024;
   return bytes - std::min<uint64_t>(bytes, is_stream ? 64 << 10 : 4 << 10);
@@ -35,7 +36,7 @@ uint64_t MemoryOfIds(const replication::Group& group, const QueueMachineType& ty
 
 // The messages of a stream have no state.
 uint64_t MemoryOfMessages(const replication::Group& group, const queue::Counts& counts) {
-  if (group.kind() == replication::GroupKind::kStream) return 0;
+  if (group.kind() == kStreamKind) return 0;
   return (counts.total() + counts.delayed + PendingLettersOf(group)) * kMemoryPerMessage;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/coding.h"
 #include "broker/catalog/queue_types.h"
+#include "broker/ports/group_kinds.h"
 #include "standby/copy_log.h"
 
 namespace warren::broker {

@@ -300,6 +300,7 @@ TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {
   world_.timeline().Run(Seconds(1));  // The log deletes the replica.
   const replication::GroupSpec first{
       .group = queue_->group,
+      .kind = replication::GroupKind::kQueue,
       .voters = {NodeId(2), NodeId(3), NodeId(4)},
       .state = broker::TypeOf(*queue_).initial_state(queue_->config)};
   At(4).Do(At(4).ShardOfGroup(first.group),

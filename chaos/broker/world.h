@@ -11,6 +11,7 @@
 
 #include "base/callback.h"
 #include "base/rng.h"
+#include "broker/ports/group_kinds.h"
 #include "chaos/broker/binder.h"
 #include "chaos/broker/broker_process.h"
 #include "chaos/broker/exclusive_user.h"
@@ -123,6 +124,9 @@ class World final : public node_sim::NodeOwner {
   // ---- NodeOwner
 
   std::vector<NodeId> Peers() const override { return admitted_; }
+  std::map<replication::GroupKind, replication::GroupTraits> OtherKinds() const override {
+    return {broker::kGroupKinds.begin(), broker::kGroupKinds.end()};
+  }
   std::unique_ptr<replication::StateMachine> MakeMachine(Node& node, replication::GroupKind kind,
                                                          replication::Group* group) override;
   void OnProcessBegins(Node& node) override;

@@ -164,6 +164,7 @@ void World::TryMake(GroupId id) {
 replication::GroupSpec World::SpecOf(const GroupInfo& info) {
   replication::GroupSpec spec;
   spec.group = info.id;
+  spec.kind = replication::GroupKind::kQueue;
   spec.voters = info.plan.members;
   spec.state = replication::QueueReplica::InitialState(info.plan.queue);
   return spec;

@@ -87,7 +87,7 @@ DamageDone DoDamage(log::SimulatedDisk& disk, base::Rng& rng) {
               : draw < 80 ? DamageKind::kGarbage
               : draw < 95 ? DamageKind::kOlder
                           : DamageKind::kCut;
-  if (done.IsInStreamFile() && rng.OneIn(4)) done.kind = DamageKind::kRemoval;
+  if (done.IsInEntryFile() && rng.OneIn(4)) done.kind = DamageKind::kRemoval;
   done.offset = rng.Below(size);
   if (const std::optional<uint64_t> frame = PickFrame(disk, done.path, rng);
       frame.has_value() && rng.OneIn(3)) {

@@ -19,7 +19,7 @@ struct DamageDone {
   uint64_t end = 0;
 
   bool IsInStore() const { return path.find("/store/") != std::string::npos; }
-  bool IsInStreamFile() const { return path.find("/streams/") != std::string::npos; }
+  bool IsInEntryFile() const { return path.find("/streams/") != std::string::npos; }
   bool IsInSegment() const { return path.find("/segment-") != std::string::npos; }
 };
 std::string Describe(const DamageDone& damage);

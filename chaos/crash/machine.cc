@@ -36,7 +36,7 @@ absl::Status Machine::Open(log::Recovery* recovery) {
   platform.random = [this] { return secrets_.Next(); };
   platform.compacts_by_itself = false;
   // The states are random, so a group sometimes stops being a stream.
-  platform.is_stream = [this](const raft::Snapshot& snapshot) {
+  platform.uses_files = [this](const raft::Snapshot& snapshot) {
     return setup_.has_streams && snapshot.state.size() % 8 != 0;
   };
   platform.bug = bug_;

@@ -37,8 +37,8 @@ TEST(CrashTrialTest, FindsAWatermarkAheadOfTheSync) {
   EXPECT_TRUE(seed_runs::FindPlanted(MakeProgram(), bug, /*processes=*/1).has_value());
 }
 
-TEST(CrashTrialTest, FindsAStreamFileThatIsNotSynced) {
-  const auto bug = static_cast<size_t>(log::PlantedBug::kStreamFileNotSynced);
+TEST(CrashTrialTest, FindsAnEntryFileThatIsNotSynced) {
+  const auto bug = static_cast<size_t>(log::PlantedBug::kEntryFileNotSynced);
   EXPECT_TRUE(seed_runs::FindPlanted(MakeProgram(), bug, /*processes=*/1).has_value());
 }
 

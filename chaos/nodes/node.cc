@@ -123,6 +123,19 @@ absl::Status Node::Open() {
   return RecoverGroups(recovery);
 }
 
+replication::MachineKinds Node::Machines() {
+  std::map<GroupKind, replication::GroupTraits> kinds = owner_->OtherKinds();
+  kinds[GroupKind::kQueue] = replication::kQueueTraits;
+  replication::MachineKinds machines;
+  for (const auto& [kind, traits] : kinds) {
+    machines[kind] = {
+        .make = [this, of = kind](
+                    replication::Group* group) { return owner_->MakeMachine(*this, of, group); },
+        .traits = traits};
+  }
+  return machines;
+}
+
 void Node::OpenShards() {
   process_->removed_groups = std::make_unique<replication::RemovedGroups>(setup_.host_bug);
   replication::ShardPlatform platform;
@@ -138,9 +151,7 @@ void Node::OpenShards() {
   platform.removed_groups = process_->removed_groups.get();
   platform.logger = base::Logger(&pipeline_);
   platform.bug = setup_.host_bug;
-  platform.machines = [this](GroupKind kind, replication::Group* group) {
-    return owner_->MakeMachine(*this, kind, group);
-  };
+  platform.machines = Machines();
   process_->shards.resize(setup_.shards);
   for (ShardNo shard = 0; shard < setup_.shards; ++shard) {
     platform.shard = shard;

@@ -157,6 +157,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
 
   // node.cc
   absl::Status Open();
+  replication::MachineKinds Machines();
   void OpenShards();
   absl::Status RecoverGroups(const log::Recovery& recovery);
   void End(Network::EndNotice notice);

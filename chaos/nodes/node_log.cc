@@ -24,7 +24,9 @@ absl::Status Node::OpenLog(log::Recovery* recovery) {
   platform.logger = base::Logger(&pipeline_);
   platform.random = [this] { return secrets_.Next(); };
   platform.compacts_by_itself = false;
-  platform.is_stream = replication::IsOfStream;
+  platform.uses_files = [kinds = Machines()](const raft::Snapshot& snapshot) {
+    return replication::TraitsOf(kinds, snapshot).stores_entries_in_files;
+  };
   WARREN_ASSIGN_OR_RETURN(process_->log,
                           log::LogEngine::Open(setup_.log, std::move(platform), recovery));
   process_->memory_log = std::make_unique<log::MemoryLog>(this);

@@ -1,6 +1,7 @@
 // NodeOwner: the simulation that simulated nodes belong to.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,10 @@ class NodeOwner {
 
   // Returns the nodes that a process knows when it starts; may include itself.
   virtual std::vector<NodeId> Peers() const = 0;
+  // Returns the kinds of groups besides queues.
+  virtual std::map<replication::GroupKind, replication::GroupTraits> OtherKinds() const {
+    return {};
+  }
   virtual std::unique_ptr<replication::StateMachine> MakeMachine(Node& node,
                                                                  replication::GroupKind kind,
                                                                  replication::Group* group) = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/ports/group_kinds.h"
 #include "broker/standby/copies/copy_replica.h"
 #include "fmt/format.h"
 
@@ -114,7 +115,7 @@ void SiteWatch::LookAtGroup(Side side, const replication::Group& group) {
   if (std::exchange(replicas.seen[group.self()], index) == index) return;
   const bool is_latest = replicas.steps.empty() || index > replicas.steps.back().index;
   if (is_latest) replicas.steps.push_back({index, passes_, book_.clock(side)});
-  if (!IsCopy(group.kind())) {
+  if (!broker::IsCopy(group.kind())) {
     if (!replicas.digests.contains(index)) replicas.digests[index] = group.machine()->Digest();
     return;
   }

@@ -7,6 +7,7 @@
 
 #include "base/status_macros.h"
 #include "broker/catalog/queue_types.h"
+#include "broker/ports/group_kinds.h"
 #include "broker/streams/replica.h"
 #include "operations/context/answers.h"
 #include "queue/command_codec.h"
@@ -46,8 +47,9 @@ void Visit(const replication::Group& group, const PlannedChange& change,
            std::vector<Original>* originals, Report* report) {
   const broker::QueueMachineType* const type = broker::FindTypeOf(group);
   if (type == nullptr || !group.leads()) return;
-  const bool is_stream = type->kind == replication::GroupKind::kStream;
-  if (change.config && IsCopy(type->kind)) return;  // It has the configuration of its source.
+  const bool is_stream = type->kind == broker::kStreamKind;
+  if (change.config && broker::IsCopy(type->kind))
+    return;  // It has the configuration of its source.
   if (change.config && change.config->stream.has_value() != is_stream) return;
   uint64_t messages = AllMessages(type->counts(*group.machine()));
   if (change.config && is_stream) {

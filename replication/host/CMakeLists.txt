@@ -10,12 +10,13 @@ warren_library(
     removed_groups.cc
     group/group.cc
     group/group_elections.cc
-    group/group_kinds.cc group/group_lost_chunks.cc
+    group/group_kinds.cc group/group_lost_entries.cc
     group/group_members.cc
     group/group_move.cc
     group/group_output.cc
     group/group_requests.cc
     group_spec.cc
+    machine_kinds.cc
     group/group_stalled.cc
     group/group_time.cc
     group/group_upkeep.cc

@@ -120,6 +120,10 @@ absl::Status Validate(const GroupSpec& spec) {
     return absl::InvalidArgumentError(
         absl::StrCat("group ", spec.group.value(), ": invalid group number"));
   }
+  if (spec.kind == GroupKind()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("group ", spec.group.value(), ": the kind is missing"));
+  }
   if (spec.durability == Durability::kInMemory && spec.voters.size() != 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("group ", spec.group.value(),
@@ -191,11 +195,6 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
 
 GroupKind KindOfState(const base::Bytes& state) {
   return state.size() < 2 ? GroupKind() : static_cast<GroupKind>(state.view()[1]);
-}
-
-bool IsOfStream(const raft::Snapshot& snapshot) {
-  const GroupKind kind = KindOfState(snapshot.state);
-  return kind == GroupKind::kStream || kind == GroupKind::kStreamCopy;
 }
 
 absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node) {

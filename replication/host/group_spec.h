@@ -21,7 +21,7 @@ namespace warren::replication {
 // first snapshot of their logs.
 struct GroupSpec {
   GroupId group;
-  GroupKind kind = GroupKind::kQueue;
+  GroupKind kind = {};
   raft::NodeSet voters;
   std::string state;  // The initial state for the StateMachine.
   Durability durability = Durability::kOnDisk;
@@ -52,7 +52,7 @@ base::Bytes AddLegacy(base::Bytes sealed, raft::Index index, std::string_view le
 // Adds the sizes to any of these results, unless they are empty. Requires: kProtocolTenants.
 base::Bytes AddEntrySizes(base::Bytes sealed, const EntrySizes& sizes);
 struct KindAndState {
-  GroupKind kind = GroupKind::kQueue;
+  GroupKind kind = {};
   uint32_t protocol = 0;  // The first version of the protocol with this format.
   base::Bytes bytes;      // The given bytes, or the decompressed ones.
   size_t begin = 0;
@@ -67,7 +67,6 @@ struct KindAndState {
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);
 // Returns the kind without decompressing the state; 0 if the state is truncated.
 GroupKind KindOfState(const base::Bytes& state);
-bool IsOfStream(const raft::Snapshot& snapshot);  // For log::LogPlatform::is_stream.
 absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node);
 
 // Returns the initial Recovered of a member: a snapshot at index 1 of term 1.

@@ -116,13 +116,13 @@ TEST(GroupSpecTest, NewGroupStartsACore) {
 }
 
 TEST(GroupSpecTest, SnapshotStateContainsItsKind) {
-  const base::Bytes sealed = SealState(GroupKind::kCatalog, "state", kProtocolMax);
+  const base::Bytes sealed = SealState(GroupKind{2}, "state", kProtocolMax);
   const auto opened = OpenState(sealed);
   ASSERT_THAT(opened, IsOk());
-  EXPECT_EQ(opened->kind, GroupKind::kCatalog);
+  EXPECT_EQ(opened->kind, GroupKind{2});
   EXPECT_EQ(opened->state(), "state");
   EXPECT_THAT(OpenState(base::Bytes()), StatusIs(absl::StatusCode::kDataLoss));
-  EXPECT_EQ(KindOfState(sealed), GroupKind::kCatalog);
+  EXPECT_EQ(KindOfState(sealed), GroupKind{2});
   EXPECT_THAT(OpenState(base::Bytes::Copy("\x7f\1state")),
               StatusIs(absl::StatusCode::kUnimplemented));
 }
@@ -130,11 +130,11 @@ TEST(GroupSpecTest, SnapshotStateContainsItsKind) {
 TEST(GroupSpecTest, LargeStateIsCompressed) {
   std::string state;
   for (int i = 0; i < 10'000; ++i) state += "a binding of queue " + std::to_string(i);
-  const base::Bytes sealed = SealState(GroupKind::kCatalog, state, kProtocolMax);
+  const base::Bytes sealed = SealState(GroupKind{2}, state, kProtocolMax);
   EXPECT_LT(sealed.size(), state.size() / 3);
   const auto opened = OpenState(sealed);
   ASSERT_THAT(opened, IsOk());
-  EXPECT_EQ(opened->kind, GroupKind::kCatalog);
+  EXPECT_EQ(opened->kind, GroupKind{2});
   EXPECT_EQ(opened->state(), state);
   const std::string_view whole = sealed.view();
   EXPECT_THAT(OpenState(base::Bytes::Copy(whole.substr(0, whole.size() - 9))),
@@ -155,7 +155,7 @@ TEST(GroupSpecTest, EarlierProtocolHasPlainStates) {
 TEST(GroupSpecTest, SnapshotStateKeepsItsHistoryAndResults) {
   History history(raft::Index(1));
   history.Append({.id = {raft::Index(2), raft::Term(2)}, .time = {}, .payload = {}}, true);
-  const base::Bytes sealed = SealState(GroupKind::kStream, "state", kProtocolMax);
+  const base::Bytes sealed = SealState(GroupKind{3}, "state", kProtocolMax);
   for (const char* const results : {"", "results"}) {
     const base::Bytes whole = AddCopyVersion(AddHistory(AddResults(sealed, results), history), 7);
     const auto opened = OpenState(whole);
@@ -165,13 +165,12 @@ TEST(GroupSpecTest, SnapshotStateKeepsItsHistoryAndResults) {
     EXPECT_EQ(opened->results.view(), results);
     EXPECT_EQ(opened->state(), "state");
     EXPECT_EQ(opened->protocol, kProtocolUpgradingMachines);
-    EXPECT_EQ(KindOfState(whole), GroupKind::kStream);
+    EXPECT_EQ(KindOfState(whole), GroupKind{3});
   }
 }
 
 TEST(GroupSpecTest, SnapshotStateKeepsItsLegacy) {
-  const base::Bytes sealed =
-      AddCopyVersion(SealState(GroupKind::kStream, "state", kProtocolMax), 7);
+  const base::Bytes sealed = AddCopyVersion(SealState(GroupKind{3}, "state", kProtocolMax), 7);
   const auto opened = OpenState(AddLegacy(sealed, raft::Index(300), "map"));
   ASSERT_THAT(opened, IsOk());
   EXPECT_EQ(opened->legacy_index, raft::Index(300));

@@ -12,7 +12,7 @@ warren_library(
     engine_open.cc
     engine_read.cc
     engine_rounds.cc
-    engine_streams.cc
+    engine_files.cc
     engine_submit.cc
     group_state.cc
     group_table.cc
@@ -28,8 +28,8 @@ warren_library(
     segment_writer.cc
     disk_space_monitor.cc
     memory/split_log.cc
-    files/stream_directory.cc
-    files/stream_file_set.cc
+    files/entry_file_directory.cc
+    files/entry_file_set.cc
     threaded_log.cc
     write_check.cc
   DEPS
@@ -51,7 +51,7 @@ warren_test(
     engine_recovery_test.cc
     engine_faults_test.cc
     engine_retirement_test.cc
-    engine_streams_test.cc
+    engine_files_test.cc
     engine_test.cc
     group_state_test.cc
     group_table_test.cc

@@ -12,7 +12,7 @@
 namespace warren::log {
 
 struct LogConfig {
-  // Contains `log/` (segments and the watermark), `store/` (RocksDB) and `streams/` (stream files).
+  // Contains `log/` (segments and the watermark), `store/` (RocksDB) and `streams/` (entry files).
   // Created if missing.
   std::string directory;
 
@@ -34,7 +34,7 @@ struct LogConfig {
   size_t queued_bytes_max = 8 * 1024 * 1024;
 
   // Cache for recent entries. Payloads that are also referenced elsewhere count fully. The
-  // entries of streams have a separate cache of a quarter of this size.
+  // entries of groups with entry files have a separate cache of a quarter of this size.
   size_t memory_bytes = 32 * 1024 * 1024;
   size_t store_cache_bytes = 8 * 1024 * 1024;
 

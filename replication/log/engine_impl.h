@@ -16,8 +16,8 @@
 #include "absl/synchronization/mutex.h"
 
 #include "replication/log/disk_space_monitor.h"
+#include "replication/log/files/entry_file_directory.h"
 #include "replication/log/files/read_plan.h"
-#include "replication/log/files/stream_directory.h"
 #include "replication/log/group_table.h"
 #include "replication/log/live_segments.h"
 #include "replication/log/log_engine.h"
@@ -39,7 +39,7 @@ namespace warren::log {
 //                  created.
 //   writer         the thread of WriteRound() and Seal() owns writer_ and the round that it took.
 //   maintenance    the thread of Maintain() owns retirement_, space_, watermark_, new_files_, and
-//                  the changes of the store and of stream_directory_.
+//                  the changes of the store and of file_directory_.
 //
 // Do not lock files_mutex_ while holding mutex_.
 class LogEngine::Impl {
@@ -107,7 +107,7 @@ class LogEngine::Impl {
   // would keep all other writes out of the log, and a busy log would never have room for it.
   bool IsLarge(size_t bytes) const { return bytes > config_.queued_bytes_max / 2; }
   RecentEntries& RecentOf(const GroupState& group) {
-    return group.is_stream ? recent_of_streams_ : recent_;
+    return group.uses_files ? recent_with_files_ : recent_;
   }
 
   // engine_read.cc
@@ -119,8 +119,8 @@ class LogEngine::Impl {
                            std::vector<raft::Entry>* out) const;
   absl::Status ReadStore(const ReadPlan& plan, const ReadStretch& stretch, size_t bytes_max,
                          std::vector<raft::Entry>* out) const;
-  absl::Status ReadStreamFile(const ReadPlan& plan, const ReadStretch& stretch, size_t bytes_max,
-                              std::vector<raft::Entry>* out) const;
+  absl::Status ReadEntryFile(const ReadPlan& plan, const ReadStretch& stretch, size_t bytes_max,
+                             std::vector<raft::Entry>* out) const;
   bool LosesEntry(const ReadPlan& plan, raft::Index index, std::vector<raft::Entry>* alone);
 
   // engine_rounds.cc. For the writer's thread only.
@@ -156,15 +156,15 @@ class LogEngine::Impl {
   bool WatchSpace();
   void ReportDiskSpace();
 
-  // engine_streams.cc. Files that are not needed are removed when `frame` is durable.
-  bool IsStream(const GroupState& group) const;
-  absl::Status OpenStreamFiles();
+  // engine_files.cc. Files that are not needed are removed when `frame` is durable.
+  bool UsesFiles(const GroupState& group) const;
+  absl::Status OpenEntryFiles();
   absl::StatusOr<base::IntervalSet> FindReplacements(const GroupState& group) const;
-  absl::Status ReturnToStreamFiles(GroupState& group);
-  void AddStreamFile(const StreamFile& file, FrameNo frame);   // Requires mutex_.
-  void DropDeadStreamFiles(GroupState& group, FrameNo frame);  // Requires mutex_.
-  absl::Status WriteStreamFiles(Retirement& retirement);
-  bool RemoveDeadStreamFiles();
+  absl::Status ReturnToEntryFiles(GroupState& group);
+  void AddEntryFile(const EntryFile& file, FrameNo frame);    // Requires mutex_.
+  void DropDeadEntryFiles(GroupState& group, FrameNo frame);  // Requires mutex_.
+  absl::Status WriteEntryFiles(Retirement& retirement);
+  bool RemoveDeadEntryFiles();
 
   void At(LogStep step, Moment moment) const {
     if (platform_.at) platform_.at(step, moment);
@@ -177,7 +177,7 @@ class LogEngine::Impl {
   const LogConfig config_;
   const LogPlatform platform_;
   std::unique_ptr<Store> store_;
-  StreamDirectory stream_directory_;
+  EntryFileDirectory file_directory_;
   uint64_t log_id_ = 0;
   bool opened_ = false;
   SegmentNo retired_;               // While opening: segments up to this one had retired before.
@@ -199,10 +199,10 @@ class LogEngine::Impl {
   std::atomic<bool> wants_maintenance_ = false;
   LiveSegments segments_;
   RecentEntries recent_;
-  // A stream's entries stay needed after they were read, and would displace those of queues.
-  RecentEntries recent_of_streams_;
+  // These entries stay needed after they were read, and would displace the others.
+  RecentEntries recent_with_files_;
   struct DeadFile {
-    StreamFile file;
+    EntryFile file;
     FrameNo frame;  // Contains the snapshot or the deletion that has made the file unnecessary.
   };
   std::deque<DeadFile> dead_files_;
@@ -242,7 +242,7 @@ class LogEngine::Impl {
   std::optional<Reclaim> reclaim_;
 
   std::optional<Retirement> retirement_;
-  std::vector<StreamFile> new_files_;  // Written for the oldest segment, which has not retired yet.
+  std::vector<EntryFile> new_files_;  // Written for the oldest segment, which has not retired yet.
   // The earliest time of the next retirement, after the store had no room.
   base::MonotonicTime retires_from_;
   SegmentNo hinted_;  // The last segment for which groups were notified.

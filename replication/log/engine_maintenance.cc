@@ -26,7 +26,7 @@ constexpr size_t kCaptureSlice = 4096;
 bool LogEngine::Impl::Maintain() {
   if (HasFailed()) return false;
   if (WatchSpace() || PrepareNext() || WriteWatermark()) return true;
-  const bool removed = RemoveDeadStreamFiles();
+  const bool removed = RemoveDeadEntryFiles();
   if (retirement_.has_value()) return FinishRetirement() || removed;
   if (BeginFreeingSpace() || HintRetirement() || BeginRetirement() || removed) return true;
   return !platform_.compacts_by_itself && CompactStore();
@@ -237,7 +237,7 @@ bool LogEngine::Impl::FinishRetirement() {
 }
 
 absl::Status LogEngine::Impl::MoveEntries() {
-  WARREN_RETURN_IF_ERROR(WriteStreamFiles(*retirement_));
+  WARREN_RETURN_IF_ERROR(WriteEntryFiles(*retirement_));
   ReadWanted(*retirement_);
   if (Has<PlantedBug::kRecycleBeforeMoveSynced>()) Recycle(retirement_->segment->life.number);
   return store_->Apply(retirement_->move, [this](StorePoint point) {
@@ -268,15 +268,15 @@ void LogEngine::Impl::SettleRetirement() {
   const Retirement& done = *retirement_;
   stats_.user_bytes_moved += done.user_bytes_moved;
   const FrameNo latest = next_frame_ - 1;
-  for (const StreamFile& file : std::exchange(new_files_, {})) AddStreamFile(file, latest);
+  for (const EntryFile& file : std::exchange(new_files_, {})) AddEntryFile(file, latest);
   for (const GroupRecord& record : done.move.groups) {
     GroupState* const group = groups_.Find(record.no);
     // Destroyed meanwhile; its keys are deleted by the next retirement.
     if (group == nullptr) continue;
     group->stored_last = record.last;
     if (record.snapshot != nullptr) group->snapshot_in_store = record.snapshot->last.id;
-    group->stream_files.SetIndexes(record.in_stream_files);
-    DropDeadStreamFiles(*group, latest);
+    group->entry_files.SetIndexes(record.in_files);
+    DropDeadEntryFiles(*group, latest);
   }
   for (const Retirement::Lost& lost : done.lost) {
     GroupState* const group = groups_.Find(lost.group);

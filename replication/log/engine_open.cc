@@ -29,9 +29,9 @@ uint64_t UserBytes(const FoundFrame& frame) {
 LogEngine::Impl::Impl(const LogConfig& config, LogPlatform platform)
     : config_(config),
       platform_(std::move(platform)),
-      stream_directory_(platform_.files, config.directory, platform_.bug),
+      file_directory_(platform_.files, config.directory, platform_.bug),
       recent_(config.memory_bytes),
-      recent_of_streams_(config.memory_bytes / 4) {}
+      recent_with_files_(config.memory_bytes / 4) {}
 
 absl::Status LogEngine::Impl::Open(Recovery* recovery) {
   if (const std::vector<std::string> faults = config_.Faults(); !faults.empty()) {
@@ -68,7 +68,7 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
     }
   }
   store_->dead_map().Load();
-  WARREN_RETURN_IF_ERROR(OpenStreamFiles());
+  WARREN_RETURN_IF_ERROR(OpenEntryFiles());
   WARREN_RETURN_IF_ERROR(AddLiveSegments(scan));
   WARREN_RETURN_IF_ERROR(BeginNewSegment(scan));
   {

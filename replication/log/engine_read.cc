@@ -85,9 +85,9 @@ void AddPlace(const EntryLocation& place, const LiveSegments::FramePlace& frame,
   plan.stretches.back().last = index;
 }
 
-void AddInFile(const StreamFile& file, raft::Index index, ReadPlan& plan) {
+void AddInFile(const EntryFile& file, raft::Index index, ReadPlan& plan) {
   if (plan.stretches.empty() || plan.stretches.back().file != file) {
-    AddStretch(plan, ReadStretch::From::kStreamFile, index).file = file;
+    AddStretch(plan, ReadStretch::From::kEntryFile, index).file = file;
   }
   plan.stretches.back().last = index;
 }
@@ -105,8 +105,8 @@ bool HasMoved(const GroupState& group, const ReadStretch& stretch) {
   if (stretch.from == ReadStretch::From::kSegment) {
     return !place.has_value() || place->frame != stretch.frame_no;
   }
-  const std::optional<StreamFileSet::Place> in_file = group.stream_files.Find(stretch.first);
-  return place.has_value() || (in_file.has_value() ? in_file->file : StreamFile()) != stretch.file;
+  const std::optional<EntryFileSet::Place> in_file = group.entry_files.Find(stretch.first);
+  return place.has_value() || (in_file.has_value() ? in_file->file : EntryFile()) != stretch.file;
 }
 
 }  // namespace
@@ -120,10 +120,10 @@ absl::Status LogEngine::Impl::PlanRead(raft::GroupId id, raft::Index first, raft
   }
   plan->group = id;
   plan->no = group->no();
-  if (group->is_stream && segments_.size() > 0) plan->cached_below = segments_.newest();
+  if (group->uses_files && segments_.size() > 0) plan->cached_below = segments_.newest();
   size_t bytes = 0;
   const raft::Index end = std::min({last, group->Last().index, first + (kPlanEntriesMax - 1)});
-  std::optional<StreamFileSet::Place> in_file;
+  std::optional<EntryFileSet::Place> in_file;
   for (raft::Index index = first; index <= end; index = index + 1) {
     const bool needed = group->IsNeeded(index);
     if (needed && group->missing().Contains(index.value())) {
@@ -138,7 +138,7 @@ absl::Status LogEngine::Impl::PlanRead(raft::GroupId id, raft::Index first, raft
     } else if (place.has_value()) {
       bytes += place->bytes;
     } else {
-      if (!in_file.has_value() || index > in_file->last) in_file = group->stream_files.Find(index);
+      if (!in_file.has_value() || index > in_file->last) in_file = group->entry_files.Find(index);
       if (in_file.has_value()) bytes += in_file->file.bytes / in_file->file.count();  // On average.
     }
     if (index > first && bytes > bytes_max) break;
@@ -210,15 +210,14 @@ absl::Status LogEngine::Impl::ReadStore(const ReadPlan& plan, const ReadStretch&
   return absl::OkStatus();
 }
 
-absl::Status LogEngine::Impl::ReadStreamFile(const ReadPlan& plan, const ReadStretch& stretch,
-                                             size_t bytes_max,
-                                             std::vector<raft::Entry>* out) const {
+absl::Status LogEngine::Impl::ReadEntryFile(const ReadPlan& plan, const ReadStretch& stretch,
+                                            size_t bytes_max, std::vector<raft::Entry>* out) const {
   WARREN_ASSIGN_OR_RETURN(const std::vector<base::Bytes> encoded,
-                          stream_directory_.Read(stretch.file, stretch.first, stretch.last,
-                                                 bytes_max - AccountedBytes(*out)));
+                          file_directory_.Read(stretch.file, stretch.first, stretch.last,
+                                               bytes_max - AccountedBytes(*out)));
   for (size_t i = 0; i < encoded.size(); ++i) {
     WARREN_ASSIGN_OR_RETURN(raft::Entry entry, Decode(plan, stretch.first + i, encoded[i]),
-                            stream_directory_.PathOf(stretch.file));
+                            file_directory_.PathOf(stretch.file));
     out->push_back(std::move(entry));
   }
   return absl::OkStatus();
@@ -234,8 +233,8 @@ absl::Status LogEngine::Impl::CarryOut(const ReadPlan& plan, const ReadStretch& 
       return ReadSegment(plan, stretch, out);
     case ReadStretch::From::kStore:
       return ReadStore(plan, stretch, bytes_max, out);
-    case ReadStretch::From::kStreamFile:
-      return ReadStreamFile(plan, stretch, bytes_max, out);
+    case ReadStretch::From::kEntryFile:
+      return ReadEntryFile(plan, stretch, bytes_max, out);
   }
   return absl::OkStatus();
 }
@@ -254,19 +253,19 @@ bool LogEngine::Impl::LosesEntry(const ReadPlan& plan, raft::Index index,
   // All losses of a file are recorded at once, so that one repair restores them.
   base::IntervalSet damaged;
   bool is_absent = false;
-  if (stretch.from == ReadStretch::From::kStreamFile) {
-    is_absent = stream_directory_.IsAbsent(stretch.file);
-    damaged = stream_directory_.FindDamage(stretch.file, plan.group).value_or(base::IntervalSet());
+  if (stretch.from == ReadStretch::From::kEntryFile) {
+    is_absent = file_directory_.IsAbsent(stretch.file);
+    damaged = file_directory_.FindDamage(stretch.file, plan.group).value_or(base::IntervalSet());
   }
   const absl::MutexLock lock(&mutex_);
   GroupState* const group = groups_.Find(plan.group);
   if (group == nullptr || group->no() != plan.no) return false;
   if (HasMoved(*group, stretch) || !group->IsNeeded(index)) return false;
   const uint64_t missing_before = group->missing().size();
-  damaged.IntersectWith(group->stream_files.IndexesIn(stretch.file));
+  damaged.IntersectWith(group->entry_files.IndexesIn(stretch.file));
   // The log never removes a file that it has forgotten, so an operator can put it back.
-  if (is_absent && group->stream_files.Forget(stretch.file)) {
-    stats_.stream_bytes_on_disk -= stretch.file.bytes;
+  if (is_absent && group->entry_files.Forget(stretch.file)) {
+    stats_.entry_file_bytes_on_disk -= stretch.file.bytes;
     group->LoseWithoutFile();
   }
   group->Lose(index);
@@ -343,8 +342,8 @@ LogStats LogEngine::Impl::GetStats() {
   stats.store_bytes_compacted = stored.bytes_compacted;
   stats.segments = segments_.size();
   stats.segments_free = files_free_;
-  stats.bytes_on_disk = files_bytes_ + stored.bytes_on_disk + stats.stream_bytes_on_disk;
-  stats.cache_bytes = recent_.bytes() + recent_of_streams_.bytes();
+  stats.bytes_on_disk = files_bytes_ + stored.bytes_on_disk + stats.entry_file_bytes_on_disk;
+  stats.cache_bytes = recent_.bytes() + recent_with_files_.bytes();
   stats.groups = groups_.size();
   stats.short_of_space = short_of_space_;
   return stats;

@@ -205,7 +205,7 @@ std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, u
       });
     }
   }
-  for (RecentEntries* const recent : {&recent_, &recent_of_streams_}) {
+  for (RecentEntries* const recent : {&recent_, &recent_with_files_}) {
     recent->Evict(synced_, [this](GroupNo no) { return groups_.Find(no); });
   }
   constexpr size_t kSpareRounds = 2;

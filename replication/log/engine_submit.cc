@@ -136,12 +136,12 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   round.must_sync = true;
   queued_bytes_ += round.bytes() - before;
   RecentOf(*group).Forget(*group);
-  for (const StreamFile& file : group->stream_files.files()) {
+  for (const EntryFile& file : group->entry_files.files()) {
     dead_files_.push_back({.file = file, .frame = round.number});
   }
   if (group->NeededInStore() > 0) {
     freed_bytes_ +=
-        group->is_stream ? ReclaimBytesMin() : group->live_bytes.value_or(ReclaimBytesMin());
+        group->uses_files ? ReclaimBytesMin() : group->live_bytes.value_or(ReclaimBytesMin());
   }
   groups_.Destroy(*group, round.number);
   At(LogStep::kDestroy, Moment::kAfter);
@@ -239,8 +239,8 @@ void LogEngine::Impl::CarryInstall(GroupState& group, raft::SnapshotRef snapshot
     group.unwritten_bodies.try_emplace(entry.id.index, entry);
   }
   RecentOf(group).Forget(group);
-  group.is_stream = IsStream(group);
-  DropDeadStreamFiles(group, round.number);
+  group.uses_files = UsesFiles(group);
+  DropDeadEntryFiles(group, round.number);
   round.with_bodies.push_back(group.no());
   Told(group, round);
   At(LogStep::kSnapshot, Moment::kAfter);
@@ -315,7 +315,7 @@ void LogEngine::Impl::CarrySnapshot(GroupState& group, raft::SnapshotRef snapsho
     store_->dead_map().SetSnapshot(group.no(), snapshot);
   }
   group.TakeSnapshot(std::move(snapshot));
-  DropDeadStreamFiles(group, round.number);
+  DropDeadEntryFiles(group, round.number);
   Told(group, round);
   At(LogStep::kSnapshot, Moment::kAfter);
 }

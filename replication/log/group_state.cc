@@ -43,7 +43,7 @@ GroupState::GroupState(GroupNo no, raft::GroupId id) : no_(no), id_(id) {}
 GroupState::GroupState(GroupRecord record)
     : snapshot_in_store(record.snapshot == nullptr ? raft::EntryId() : record.snapshot->last.id),
       stored_last(record.stored_last),
-      stream_files(std::move(record.in_stream_files)),
+      entry_files(std::move(record.in_files)),
       no_(record.no),
       id_(record.id),
       as_of_(record.as_of),
@@ -87,7 +87,7 @@ uint64_t GroupState::LoseInFiles(IntervalSet indexes) {
 }
 
 uint64_t GroupState::LoseWithoutFile() {
-  IntervalSet indexes = stream_files.IndexesWithoutFile();
+  IntervalSet indexes = entry_files.IndexesWithoutFile();
   indexes.Subtract(missing_);
   const uint64_t lost = LoseInFiles(indexes);
   indexes.IntersectWith(missing_);
@@ -99,9 +99,9 @@ void GroupState::ReturnToFiles(const IntervalSet& indexes) {
   for (const IntervalSet::Run& run : indexes.Runs()) {
     places_.EraseBodies(raft::Index(run.first), raft::Index(run.last));
   }
-  IntervalSet in_files = stream_files.indexes();
+  IntervalSet in_files = entry_files.indexes();
   in_files.UnionWith(indexes);
-  stream_files.SetIndexes(std::move(in_files));
+  entry_files.SetIndexes(std::move(in_files));
   returned_.UnionWith(indexes);
 }
 
@@ -285,7 +285,7 @@ GroupRecord GroupState::RecordUpTo(FrameNo retired, FrameNo as_of) const {
   record.terms.TruncateAfter(record.last);
   record.missing = missing_;
   record.missing.Subtract(without_file_);
-  record.in_stream_files = stream_files.indexes();
+  record.in_files = entry_files.indexes();
   record.stored_last = record.last;
   record.snapshot = snapshot_;
   return record;

@@ -11,7 +11,7 @@
 #include "raft/term_runs.h"
 #include "raft/types.h"
 #include "replication/log/entry_location_index.h"
-#include "replication/log/files/stream_file_set.h"
+#include "replication/log/files/entry_file_set.h"
 #include "replication/log/log_store.h"
 #include "replication/log/store/group_record.h"
 #include "replication/log/wal/types.h"
@@ -53,13 +53,13 @@ class GroupState {
   // identical in both histories. Forgets the locations of all others below it.
   base::IntervalSet Install(raft::SnapshotRef snapshot);
   void Lose(raft::Index index) { missing_.Insert(index.value()); }
-  // Records that stream files lack these entries. Ignores those that are dead or have a newer copy
+  // Records that entry files lack these entries. Ignores those that are dead or have a newer copy
   // in a segment. Returns the number of new losses.
   uint64_t LoseInFiles(base::IntervalSet indexes);
-  // The same for all entries whose stream file does not exist. The record omits these losses, so
+  // The same for all entries whose entry file does not exist. The record omits these losses, so
   // that they end if the file is back at the next start.
   uint64_t LoseWithoutFile();
-  // Reads these entries from their stream files again, instead of their replacements.
+  // Reads these entries from their entry files again, instead of their replacements.
   void ReturnToFiles(const base::IntervalSet& indexes);
 
   // Returns whether a snapshot that ends at `end` matches this log.
@@ -115,8 +115,8 @@ class GroupState {
   raft::Index history_from;
   // Restored entries that are not written yet.
   std::map<raft::Index, raft::Entry> unwritten_bodies;
-  bool is_stream = false;  // See LogPlatform::is_stream. Changes only while recent() is empty.
-  StreamFileSet stream_files;
+  bool uses_files = false;  // See LogPlatform::uses_files. Changes only while recent() is empty.
+  EntryFileSet entry_files;
 
  private:
   raft::Index Floor(FrameNo frame) const;

@@ -33,10 +33,10 @@ struct LogPlatform {
   base::Logger logger;
   std::function<uint64_t()> random;  // Returns 64 unpredictable bits.
   bool compacts_by_itself = true;    // False: only Maintain() compacts the store.
-  // Returns whether the group with this snapshot is a stream: its entries live long and die in
+  // Returns whether the group with this snapshot uses entry files: its entries live long and die in
   // order, so they move to files of their own. Called for the snapshot with which a group is
-  // created or recovered, and for installed ones; must not call the log. Empty: no streams.
-  std::function<bool(const raft::Snapshot&)> is_stream;
+  // created or recovered, and for installed ones; must not call the log. Empty: none does.
+  std::function<bool(const raft::Snapshot&)> uses_files;
   PlantedBug bug = PlantedBug::kNone;
   AtLogPoint at;
 };

@@ -89,7 +89,7 @@ struct RecoveredGroup {
   // The damaged entries of `live` and of the log. Their terms are known. Restore them with
   // Write::bodies.
   base::IntervalSet missing;
-  // Entries of a stream that had been replaced by empty ones, and that the log has found in their
+  // Entries that had been replaced by empty ones, and that the log has found in their
   // files again when it was opened.
   base::IntervalSet returned = {};
 };
@@ -117,13 +117,13 @@ struct LogStats {
   uint64_t user_bytes = 0;     // Payloads of the accepted entries.
   uint64_t syncs = 0;
   base::Histogram sync_nanoseconds;
-  uint64_t user_bytes_retired = 0;     // Payloads in retired segments.
-  uint64_t user_bytes_moved = 0;       // The part of them that was moved to the store.
-  uint64_t store_bytes_moved = 0;      // Written to the store by retirements.
-  uint64_t store_bytes_compacted = 0;  // Written to the store by compactions.
-  uint64_t stream_bytes_written = 0;   // Written to stream files.
-  uint64_t stream_bytes_on_disk = 0;   // In stream files; a part of `bytes_on_disk`.
-  uint64_t segments = 0;               // Full or being written.
+  uint64_t user_bytes_retired = 0;        // Payloads in retired segments.
+  uint64_t user_bytes_moved = 0;          // The part of them that was moved to the store.
+  uint64_t store_bytes_moved = 0;         // Written to the store by retirements.
+  uint64_t store_bytes_compacted = 0;     // Written to the store by compactions.
+  uint64_t entry_file_bytes_written = 0;  // Written to entry files.
+  uint64_t entry_file_bytes_on_disk = 0;  // In entry files; a part of `bytes_on_disk`.
+  uint64_t segments = 0;                  // Full or being written.
   uint64_t segments_free = 0;
   uint64_t bytes_on_disk = 0;
   uint64_t cache_bytes = 0;

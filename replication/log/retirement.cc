@@ -62,7 +62,7 @@ GroupRecord& CapturedRecord(Retirement& retirement, GroupNo group) {
 }
 
 // Returns the consecutive entries of one group at the start of `rest`.
-StreamRun NextStreamRun(std::span<const Wanted> rest, SegmentNo segment) {
+FileRun NextFileRun(std::span<const Wanted> rest, SegmentNo segment) {
   size_t count = 0;
   size_t bytes = 0;
   while (count < rest.size() && rest[count].group == rest[0].group &&
@@ -73,7 +73,7 @@ StreamRun NextStreamRun(std::span<const Wanted> rest, SegmentNo segment) {
                    .segment = segment,
                    .first = rest[0].index,
                    .last = rest[count - 1].index,
-                   .bytes = static_cast<uint32_t>(StreamDirectory::TableBytes(count) + bytes)},
+                   .bytes = static_cast<uint32_t>(EntryFileDirectory::TableBytes(count) + bytes)},
           .entries = rest.first(count)};
 }
 
@@ -107,10 +107,10 @@ void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocatio
   // This copy replaces one in a damaged or missing file. If it is empty, the entry may have been
   // given up. It then goes to the store, because a newer file would hide the old one if that
   // returns.
-  const bool was_in_file = retirement.move.groups.back().in_stream_files.Erase(index.value()) > 0;
-  const bool may_get_file = group.is_stream && index <= group.base().id.index &&
+  const bool was_in_file = retirement.move.groups.back().in_files.Erase(index.value()) > 0;
+  const bool may_get_file = group.uses_files && index <= group.base().id.index &&
                             !(was_in_file && place.bytes == raft::kEntryHeaderBytes);
-  (may_get_file ? retirement.wanted_of_streams : retirement.wanted)
+  (may_get_file ? retirement.wanted_for_files : retirement.wanted)
       .push_back({.group = group.no(),
                   .id = group.id(),
                   .index = index,
@@ -118,28 +118,28 @@ void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocatio
                   .piece = SegmentPiece::InFrame(block, place.offset, place.bytes)});
 }
 
-std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min) {
-  std::vector<Wanted>& all = retirement.wanted_of_streams;
+std::vector<FileRun> SelectFileRuns(Retirement& retirement, size_t bytes_min) {
+  std::vector<Wanted>& all = retirement.wanted_for_files;
   std::sort(all.begin(), all.end(), [](const Wanted& a, const Wanted& b) {
     return a.group != b.group ? a.group < b.group : a.index < b.index;
   });
-  std::vector<StreamRun> runs;
+  std::vector<FileRun> runs;
   for (std::span<const Wanted> rest = all; !rest.empty();) {
-    const StreamRun run = NextStreamRun(rest, retirement.segment->life.number);
+    const FileRun run = NextFileRun(rest, retirement.segment->life.number);
     rest = rest.subspan(run.entries.size());
     if (run.file.bytes < bytes_min) {
       retirement.wanted.insert(retirement.wanted.end(), run.entries.begin(), run.entries.end());
       continue;
     }
     CapturedRecord(retirement, run.file.group)
-        .in_stream_files.InsertRange(run.file.first.value(), run.file.last.value());
+        .in_files.InsertRange(run.file.first.value(), run.file.last.value());
     runs.push_back(run);
   }
   return runs;
 }
 
-absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory, Caching caching,
-                            Retirement& retirement) {
+absl::Status WriteFileRun(const FileRun& run, EntryFileDirectory& directory, Caching caching,
+                          Retirement& retirement) {
   std::vector<uint32_t> sizes;
   for (const Wanted& wanted : run.entries) sizes.push_back(wanted.piece.bytes);
   std::span<const Wanted> rest = run.entries;

@@ -1,4 +1,4 @@
-// Retirement: moves needed entries from the oldest segment to the store and to stream files.
+// Retirement: moves needed entries from the oldest segment to the store and to entry files.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 #include "raft/types.h"
 #include "replication/log/entry_location_index.h"
-#include "replication/log/files/stream_directory.h"
+#include "replication/log/files/entry_file_directory.h"
 #include "replication/log/group_state.h"
 #include "replication/log/store/store.h"
 #include "replication/log/wal/planted_bug.h"
@@ -24,7 +24,7 @@ namespace warren::log {
 //   1. capture  record the state of each group, its needed entries in the segment, and what must be
 //               deleted from the store; a few groups at a time. `as_of` is the last frame included.
 //   2. wait     until `as_of` is durable: the store must not be ahead of the log.
-//   3. read     the needed entries and check them. Those of streams go to new files at once.
+//   3. read     the needed entries and check them. Some groups write them to new files.
 //   4. move     everything else into the store, atomically and durably.
 //   5. settle   update the groups' positions; snapshots in the store now determine what is dead.
 //   6. recycle  the segment file.
@@ -45,9 +45,9 @@ struct Retirement {
     SegmentPiece piece;
   };
   std::vector<Wanted> wanted;
-  // Entries of streams at or below their snapshots. They are committed, so a file with them never
+  // Entries for files, at or below their snapshots. They are committed, so a file with them never
   // has to change.
-  std::vector<Wanted> wanted_of_streams;
+  std::vector<Wanted> wanted_for_files;
 
   // Entries that step 3 found damaged; also in `missing` of their records.
   struct Lost {
@@ -75,17 +75,17 @@ void CaptureRecord(GroupState& group, Retirement& retirement, PlantedBug bug);
 void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocation& place,
                   uint32_t block, Retirement& retirement);
 
-// Consecutive entries of `wanted_of_streams`, and their file.
-struct StreamRun {
-  StreamFile file;
+// Consecutive entries of `wanted_for_files`, and their file.
+struct FileRun {
+  EntryFile file;
   std::span<const Retirement::Wanted> entries;
 };
 // Step 3, first part. Returns the runs of at least `bytes_min`, and adds them to the records of
 // their groups. Adds the entries of shorter runs to `wanted`.
-std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min);
+std::vector<FileRun> SelectFileRuns(Retirement& retirement, size_t bytes_min);
 // Copies a run to its file, a megabyte at a time. Unreadable entries go to `lost`.
-absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory, Caching caching,
-                            Retirement& retirement);
+absl::Status WriteFileRun(const FileRun& run, EntryFileDirectory& directory, Caching caching,
+                          Retirement& retirement);
 
 // Step 3, last part. Fills `move.entries`; unreadable entries go to `lost`.
 void ReadWanted(Retirement& retirement);

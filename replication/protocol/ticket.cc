@@ -9,7 +9,7 @@
 namespace warren::replication {
 namespace {
 
-// No entry of a queue, a stream, a copy or the catalog begins with this byte.
+// See GroupTraits::logs_tickets.
 constexpr uint8_t kTicketMark = 0xFA;
 constexpr size_t kTicketBytes = 25;
 
@@ -28,10 +28,9 @@ SealedPayload WithTicket(Ticket ticket, SealedPayload payload) {
   return payload;
 }
 
-Ticket TicketOf(GroupKind kind, const base::Bytes& payload) {
-  const bool has_ticket = payload.size() > kTicketBytes &&
-                          static_cast<uint8_t>(payload.data()[0]) == kTicketMark &&
-                          kind <= GroupKind::kStreamCopy;
+Ticket TicketOf(const base::Bytes& payload) {
+  const bool has_ticket =
+      payload.size() > kTicketBytes && static_cast<uint8_t>(payload.data()[0]) == kTicketMark;
   if (!has_ticket) return {};
   base::Reader reader(payload.view().substr(1));
   const raft::Term term(reader.Fixed64().value_or(0));

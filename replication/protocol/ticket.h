@@ -26,9 +26,8 @@ struct Ticket {
 // Format: docs/formats/requests.md.
 SealedPayload WithTicket(Ticket ticket, SealedPayload payload);
 
-// Returns the ticket of a payload in a group of this kind; none if it has none. The entries of an
-// application's machine may begin with any byte, and have no tickets.
-Ticket TicketOf(GroupKind kind, const base::Bytes& payload);
+// Returns the ticket of a payload; none if it has none. Requires: GroupTraits::logs_tickets.
+Ticket TicketOf(const base::Bytes& payload);
 // Requires: the entry has a ticket.
 raft::Entry WithoutTicket(const raft::Entry& entry);
 

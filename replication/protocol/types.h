@@ -17,18 +17,10 @@ using raft::NodeId;
 // the shard that has opened it.
 using ShardNo = uint16_t;
 
-// The type of a group's state machine. Numbers are never reused.
-enum class GroupKind : uint8_t {
-  kQueue = 1,
-  kCatalog = 2,
-  kStream = 3,
-  // Copies of another cluster's queue or stream. They can become one: see Group::Become().
-  kQueueCopy = 4,
-  kStreamCopy = 5,
-};
-constexpr bool IsCopy(GroupKind kind) {
-  return kind == GroupKind::kQueueCopy || kind == GroupKind::kStreamCopy;
-}
+// The type of a group's state machine. The library has queues; an application chooses the numbers
+// of its own kinds from 2 to 255, and registers them with their GroupTraits. Kinds are stored on
+// disk: never reuse one.
+enum class GroupKind : uint8_t { kQueue = 1 };
 
 // Where the log of a group is stored. Fixed when the group is created.
 enum class Durability : uint8_t {

@@ -65,7 +65,7 @@ void GroupCaller::Create(GroupKind kind, Job job) {
   spec.kind = kind;
   for (const NodeId member : first_members_) spec.voters.Insert(member);
   const bool is_valid = !group_.IsNone() && group_.value() <= kGroupMax &&
-                        kind > GroupKind::kCatalog && !spec.voters.empty() &&
+                        kind > GroupKind::kQueue && !spec.voters.empty() &&
                         spec.voters.size() <= kFirstMembersMax && !spec.voters.Contains(NodeId());
   if (!is_valid) {
     return job.done(Error(absl::StatusCode::kInvalidArgument,

@@ -50,9 +50,9 @@ using MakeSimpleMachineFn = std::function<std::unique_ptr<SimpleMachine>(GroupId
 // Returns a value for NodePlatform::machines:
 //
 //   platform.machines[GroupKind{64}] = Replicate<Counter>();
-MakeMachineFn Replicate(MakeSimpleMachineFn make);
+MachineKind Replicate(MakeSimpleMachineFn make);
 template <typename Machine>
-MakeMachineFn Replicate() {
+MachineKind Replicate() {
   return Replicate([](GroupId) { return std::make_unique<Machine>(); });
 }
 

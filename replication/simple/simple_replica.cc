@@ -20,10 +20,10 @@ constexpr absl::StatusCode kBusy = absl::StatusCode::kResourceExhausted;
 
 }  // namespace
 
-MakeMachineFn Replicate(MakeSimpleMachineFn make) {
-  return [make = std::move(make)](Group* group) {
+MachineKind Replicate(MakeSimpleMachineFn make) {
+  return {.make = [make = std::move(make)](Group* group) {
     return std::make_unique<SimpleReplica>(group, make);
-  };
+  }};
 }
 
 // ---- The replicated state

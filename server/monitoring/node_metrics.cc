@@ -260,9 +260,9 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
                page);
   page->Gauge("warren_log_bytes_on_disk", "Disk space used by the log.", log.bytes_on_disk);
   page->Gauge("warren_stream_files_bytes", "The part of that space that stream files use.",
-              log.stream_bytes_on_disk);
+              log.entry_file_bytes_on_disk);
   page->Counter("warren_stream_files_written_bytes_total", "Bytes written to stream files.",
-                log.stream_bytes_written);
+                log.entry_file_bytes_written);
   page->Gauge("warren_log_segments", "Segment files in use by the log.", log.segments);
   page->Counter("warren_log_refused_total", "Writes refused by the log.", log.refused);
   page->Gauge("warren_groups", "Groups with a member on this node.", node.totals.groups);

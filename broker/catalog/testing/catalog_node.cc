@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/logging/spdlog_sink.h"
 #include "broker/catalog/queue_types.h"
+#include "broker/ports/group_kinds.h"
 #include "replication/testing/load.h"
 #include "replication/testing/test_cluster.h"
 
@@ -105,9 +106,11 @@ void CatalogNode::Open(CatalogBeginning beginning, std::vector<replication::Peer
     return absl::StatusOr<std::unique_ptr<replication::Transport>>(
         hub_->Join(self, address().address, listener));
   };
-  platform.machines[replication::GroupKind::kCatalog] = [this](replication::GroupHandle* group) {
-    return host_->MakeMachine(replication::GroupKind::kCatalog, group);
-  };
+  platform.machines[kCatalogKind] = {.make =
+                                         [this](replication::GroupHandle* group) {
+                                           return host_->MakeMachine(kCatalogKind, group);
+                                         },
+                                     .traits = kGroupKinds.front().second};
   auto opened = replication::Node::Open(std::move(config), std::move(platform));
   WARREN_CHECK_MSG(opened.ok(), opened.status().ToString().c_str());
   node_ = *std::move(opened);

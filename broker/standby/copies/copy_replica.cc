@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "broker/ports/group_kinds.h"
 #include "broker/streams/copied_stream.h"
 #include "standby/copied_queue.h"
 
@@ -21,7 +22,7 @@ std::string EncodeImage(const standby::CopyImage& image) {
 
 CopyReplica::CopyReplica(GroupKind kind, replication::Group* group, base::Logger logger,
                          standby::PlantedBug bug, std::function<uint64_t()> disk_room)
-    : is_stream_(kind == GroupKind::kStreamCopy),
+    : is_stream_(kind == kStreamCopyKind),
       group_(group),
       logger_(std::move(logger)),
       bug_(bug),
@@ -74,7 +75,7 @@ absl::Status CopyReplica::Execute(const standby::CopyRecord& record, Index index
   log_.TakeOver(call.release, *call.take_over, index);
   // The former queue of the other site needs the map, to stay as the copy.
   const bool has_legacy = call.take_over->is_planned && !log_.has_own_state();
-  group_->Become(is_stream_ ? GroupKind::kStream : GroupKind::kQueue, machine().State(),
+  group_->Become(is_stream_ ? kStreamKind : GroupKind::kQueue, machine().State(),
                  has_legacy ? standby::Encode(log_.map()).Flatten() : base::Bytes());
   return absl::OkStatus();
 }

@@ -23,7 +23,7 @@ uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
 }
 
 // The nanoseconds of the clock are random enough, and a simulation can repeat them. The result has
-// 42 bits, because each chunk of a stream stores it.
+// 42 bits, so that a machine can store it with each entry.
 uint64_t NonceOf(GroupId group, const GroupPorts& ports) {
   const auto now = static_cast<uint64_t>(absl::ToUnixNanos(ports.clock().WallNow()));
   return base::Rng(now, SeedOf(group, ports.self(), ports.incarnation())).Next() >> 22 | 1;
@@ -44,8 +44,8 @@ Reply NotReadyReply(const Request& request, NodeId leader) {
 
 }  // namespace
 
-Group::Group(GroupId id, const GroupConfig& config, GroupPorts* ports,
-             const MachineFactory& machines, HostBug bug)
+Group::Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineKinds& machines,
+             HostBug bug)
     : id_(id),
       config_(config),
       ports_(ports),
@@ -60,7 +60,7 @@ Group::~Group() = default;
 
 absl::StatusOr<std::unique_ptr<Group>> Group::Begin(const GroupSpec& spec,
                                                     const GroupConfig& config, GroupPorts* ports,
-                                                    const MachineFactory& machines, HostBug bug) {
+                                                    const MachineKinds& machines, HostBug bug) {
   std::unique_ptr<Group> group(new Group(spec.group, config, ports, machines, bug));
   raft::Recovered first = FirstOf(spec, ports->incarnation());
   WARREN_RETURN_IF_ERROR(group->RestoreMachine(first.snapshot));
@@ -77,7 +77,7 @@ absl::StatusOr<std::unique_ptr<Group>> Group::Begin(const GroupSpec& spec,
 
 absl::StatusOr<std::unique_ptr<Group>> Group::BeginEmpty(Empty empty, const GroupConfig& config,
                                                          GroupPorts* ports,
-                                                         const MachineFactory& machines,
+                                                         const MachineKinds& machines,
                                                          HostBug bug) {
   std::unique_ptr<Group> group(new Group(empty.group, config, ports, machines, bug));
   raft::Recovered first;
@@ -91,7 +91,7 @@ absl::StatusOr<std::unique_ptr<Group>> Group::BeginEmpty(Empty empty, const Grou
 
 absl::StatusOr<std::unique_ptr<Group>> Group::Recover(const log::RecoveredGroup& recovered,
                                                       const GroupConfig& config, GroupPorts* ports,
-                                                      const MachineFactory& machines, HostBug bug) {
+                                                      const MachineKinds& machines, HostBug bug) {
   std::unique_ptr<Group> group(new Group(recovered.group, config, ports, machines, bug));
   WARREN_ASSIGN_OR_RETURN(base::IntervalSet missing, group->StillNeeded(recovered));
   if (missing.empty()) {
@@ -141,18 +141,22 @@ absl::Status Group::StartCore(raft::Recovered recovered) {
   WARREN_ASSIGN_OR_RETURN(raft::Core core, raft::Core::Create(config, std::move(recovered)),
                           absl::StrCat("group ", id_.value()));
   core_.emplace(std::move(core));
-  SendCommitIfAwaited();
+  if (traits_.announces_commits) core_->SendCommitsAtOnce();
   role_ = core_->role();
   ports_->Touch(id_);
   return absl::OkStatus();
 }
 
-// The author of a change to the catalog gets an answer when all members have applied it, and
-// consumers read streams on followers. So these followers must learn quickly what is committed. For
-// queues nothing waits for that. A replica that was created by a message learns its kind later.
-void Group::SendCommitIfAwaited() {
-  const bool is_awaited = kind_ == GroupKind::kCatalog || kind_ == GroupKind::kStream;
-  if (core_.has_value() && is_awaited) core_->SendCommitsAtOnce();
+// The caller gives the machine its state. A replica that was created by a message has a core before
+// it learns its kind.
+absl::Status Group::MakeMachine(GroupKind kind) {
+  const auto found = machines_.find(kind);
+  kind_ = kind;
+  traits_ = TraitsOf(machines_, kind);
+  machine_ = found == machines_.end() ? nullptr : found->second.make(this);
+  if (machine_ == nullptr) return UnknownKindError(id_, kind, self());
+  if (core_.has_value() && traits_.announces_commits) core_->SendCommitsAtOnce();
+  return absl::OkStatus();
 }
 
 // Starts a replica whose log is complete. If reading it reveals new damage, repairs that first.
@@ -181,14 +185,7 @@ absl::Status Group::StartWithCompleteLog() {
 absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   WARREN_ASSIGN_OR_RETURN(const KindAndState sealed, OpenState(snapshot->state),
                           absl::StrCat("group ", id_.value()));
-  if (machine_ == nullptr || kind_ != sealed.kind) {
-    kind_ = sealed.kind;
-    machine_ = machines_(kind_, this);
-    if (machine_ == nullptr) {
-      return UnknownKindError(id_, kind_, self());
-    }
-    SendCommitIfAwaited();
-  }
+  if (machine_ == nullptr || kind_ != sealed.kind) WARREN_RETURN_IF_ERROR(MakeMachine(sealed.kind));
   WARREN_RETURN_IF_ERROR(machine_->Restore(sealed.state()), absl::StrCat("group ", id_.value()));
   WARREN_RETURN_IF_ERROR(RestoreResults(sealed.results.view()),
                          absl::StrCat("group ", id_.value()));
@@ -415,7 +412,7 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   const raft::StepResult result =
       Step(raft::Propose{.payloads = bytes, .clock = time, .crcs = crcs});
   if (gate_ != nullptr && gate_->IsWaitingForMachine() && result.outcome == raft::Outcome::kDone) {
-    for (const SealedPayload& payload : payloads) gate_->OnProposed(TicketOf(kind_, payload.bytes));
+    for (const SealedPayload& payload : payloads) gate_->OnProposed(TicketIn(payload.bytes));
   }
   const bool is_timed = timed_.index != raft::Index();
   if (!is_timed && result.outcome == raft::Outcome::kDone) {

@@ -30,18 +30,13 @@
 #include "replication/host/group/stall_watch.h"
 #include "replication/host/group/write_queue.h"
 #include "replication/host/group_spec.h"
+#include "replication/host/machine_kinds.h"
 #include "replication/host/planted_bug.h"
 #include "replication/log/log_store.h"
 #include "replication/protocol/history.h"
 #include "replication/protocol/state_machine.h"
 
 namespace warren::replication {
-
-// Creates the state machine for a group of the given kind. Returns null if the kind is unknown.
-using MachineFactory = std::function<std::unique_ptr<StateMachine>(GroupKind kind, Group* group)>;
-// Creates a state machine of one kind, on the group's shard. The group outlives the machine. Most
-// machines use only its GroupHandle.
-using MakeMachineFn = std::function<std::unique_ptr<StateMachine>(Group* group)>;
 
 // The state of a replica, for display.
 struct GroupView {
@@ -73,7 +68,7 @@ class Group final : public GroupHandle {
   // Creates a new group. `ports` and `config` must outlive it.
   static absl::StatusOr<std::unique_ptr<Group>> Begin(const GroupSpec& spec,
                                                       const GroupConfig& config, GroupPorts* ports,
-                                                      const MachineFactory& machines, HostBug bug);
+                                                      const MachineKinds& machines, HostBug bug);
   // Creates a replica that other members know but this node does not.
   struct Empty {
     GroupId group;
@@ -81,13 +76,12 @@ class Group final : public GroupHandle {
   };
   static absl::StatusOr<std::unique_ptr<Group>> BeginEmpty(Empty empty, const GroupConfig& config,
                                                            GroupPorts* ports,
-                                                           const MachineFactory& machines,
+                                                           const MachineKinds& machines,
                                                            HostBug bug);
   static absl::StatusOr<std::unique_ptr<Group>> Recover(const log::RecoveredGroup& recovered,
                                                         const GroupConfig& config,
                                                         GroupPorts* ports,
-                                                        const MachineFactory& machines,
-                                                        HostBug bug);
+                                                        const MachineKinds& machines, HostBug bug);
   ~Group() override;
 
   // ---- Events. Call Pump() afterwards to execute the results.
@@ -163,6 +157,7 @@ class Group final : public GroupHandle {
   NodeId leader() const;
   // Valid if machine() is not null.
   GroupKind kind() const { return kind_; }
+  const GroupTraits& traits() const { return traits_; }
   Durability durability() const { return durability_; }
   // According to the local log; also available while mending.
   raft::NodeSet Members() const override;
@@ -173,8 +168,8 @@ class Group final : public GroupHandle {
   std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
   // Up to last_applied(). During StateMachine::Apply(), it includes that entry.
   const History& history() const { return history_; }
-  // Of a queue or its copy. Snapshots lower the bound, and the caller may do so in between. Entries
-  // from snapshots before kProtocolTenants are missing.
+  // See GroupTraits::tracks_entry_sizes. Snapshots lower the bound, and the caller may do so in
+  // between. Entries from snapshots before kProtocolTenants are missing.
   EntrySizes& entry_sizes() { return entry_sizes_; }
   // The highest Ticket::version of the applied requests.
   uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
@@ -187,7 +182,7 @@ class Group final : public GroupHandle {
   bool Avoids(NodeId node) const;
   // Returns whether this replica leads although its group does better without it.
   bool MustHandOver() const;
-  // Returns whether the disk hangs, and this replica of the catalog cannot follow in memory either.
+  // Returns whether the disk hangs, and this replica cannot follow in memory either.
   // It then stays outdated until it has applied all entries that it knows to be committed.
   bool IsOutdated() const;
   bool WantsTick() const;
@@ -201,7 +196,7 @@ class Group final : public GroupHandle {
   bool IsComplete() const {
     return core_.has_value() && installing_ == nullptr && installs_under_way_ == 0;
   }
-  // The entries of a stream that no member has any more, as far as this replica has noticed them
+  // The entries that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
   const base::IntervalSet& lost() const { return lost_; }
   // Returns the entries that were lost, and whose file was back at the start of this node.
@@ -239,19 +234,19 @@ class Group final : public GroupHandle {
   // Returns the legacy if Become() was called at this entry, until a snapshot needs no earlier one.
   // Otherwise it is empty. Only the first snapshots store it, so a later restart forgets it.
   base::Bytes LegacyAt(raft::Index index) const;
-  // Returns whether a queue, a stream or a copy has this entry for the request BecomeCopy.
+  // Returns whether this is the entry of a request BecomeCopy. See GroupTraits::copy_of.
   static bool IsBecomeCopy(const raft::Entry& entry) {
     return !entry.payload.empty() && static_cast<uint8_t>(entry.payload.data()[0]) == kBecomeCopy;
   }
 
  private:
-  Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineFactory& machines,
+  Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineKinds& machines,
         HostBug bug);
 
   // group.cc: creation, recovery and events.
   absl::Status StartCore(raft::Recovered recovered);
   absl::Status StartWithCompleteLog();
-  void SendCommitIfAwaited();
+  absl::Status MakeMachine(GroupKind kind);
   absl::StatusOr<base::IntervalSet> StillNeeded(const log::RecoveredGroup& found);
   absl::Status RestoreMachine(const raft::SnapshotRef& snapshot);
   void Fail(const absl::Status& why);
@@ -275,15 +270,16 @@ class Group final : public GroupHandle {
   // group_requests.cc: requests with tickets, and questions that need no machine.
   bool AnswerWithoutMachine(NodeId asker, const Request& request);
   RequestGate& Gate();
+  Ticket TicketIn(const base::Bytes& payload) const {
+    return traits_.logs_tickets ? TicketOf(payload) : Ticket();
+  }
   void OnTicketRequest(NodeId from, Request request);
   std::string EncodeResults() const;
   absl::Status RestoreResults(std::string_view bytes);
 
-  // group_kinds.cc: the change between a queue or stream and a copy.
+  // group_kinds.cc: the change between a kind and its copy.
   static constexpr uint8_t kBecomeCopy = 0xF9;  // The first byte of its entry.
-  bool CanBeCopy() const {
-    return kind_ == GroupKind::kQueue || kind_ == GroupKind::kStream || IsCopy(kind_);
-  }
+  bool CanBeCopy() const { return traits_.copy_of || FindCopyKind(machines_, kind_); }
   absl::Status OnBecomeCopy(const BecomeCopy& request);
   absl::Status ApplyBecomeCopy(const raft::Entry& entry);
   absl::Status ChangeKind(GroupKind kind);
@@ -347,26 +343,27 @@ class Group final : public GroupHandle {
   bool Repairs(uint64_t number, const absl::Status& status);
   bool StartRepair(const absl::Status& status);
 
-  // group_lost_chunks.cc: entries of a stream that no member has.
-  static bool IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self);
+  // group_lost_entries.cc: see GroupTraits::continues_after_lost_entries.
+  bool ReplacesLostEntriesAlone(const raft::Membership& members) const;
   static bool IsReplacement(const raft::Entry& entry);
-  bool HoldsStream() const;
-  void MaybeSkipLostChunks();
-  void ReplaceLostChunks(const base::IntervalSet& indexes, const raft::TermRuns& terms);
+  bool MayReplaceLostEntries() const;
+  void MaybeSkipLostEntries();
+  void ReplaceLostEntries(const base::IntervalSet& indexes, const raft::TermRuns& terms);
   void NoteReplacements(std::span<const raft::Entry> entries);
 
   const GroupId id_;
   const GroupConfig& config_;
   GroupPorts* const ports_;
   const uint64_t nonce_;
-  const MachineFactory& machines_;
+  const MachineKinds& machines_;
   const HostBug bug_;
 
   std::optional<raft::Core> core_;
   // Shared by all groups of the shard; contains data of this group only during Pump().
   raft::Output& output_;
   std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
-  GroupKind kind_ = GroupKind::kQueue;
+  GroupKind kind_ = {};
+  GroupTraits traits_;
   std::unique_ptr<std::pair<GroupKind, std::string>> successor_;  // Only during Apply().
   std::unique_ptr<std::pair<raft::Index, base::Bytes>> legacy_;
   uint64_t copy_version_ = 0;    // The highest BecomeCopy::version that was applied.
@@ -433,7 +430,7 @@ class Group final : public GroupHandle {
   base::MonotonicTime transfer_until_;  // A transfer of the leadership does not time out before.
   StallWatch stall_watch_;
   base::MonotonicTime watch_members_at_;
-  // While the disk hangs, a replica of the catalog fetches the committed entries that it lacks.
+  // See GroupTraits::follows_without_disk.
   struct Lag {
     NodeId source;
     raft::Index commit;         // As the source has announced it,

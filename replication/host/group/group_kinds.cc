@@ -1,4 +1,4 @@
-// Group: a copy becomes a queue or stream, or the other way round. The entries stay where they are.
+// Group: a copy becomes the original, or the other way round. The entries stay where they are.
 #include <memory>
 #include <string>
 #include <utility>
@@ -25,7 +25,7 @@ base::Bytes Group::LegacyAt(raft::Index index) const {
 // RESOURCE_EXHAUSTED makes the sender ask again.
 absl::Status Group::OnBecomeCopy(const BecomeCopy& request) {
   if (!CanBeCopy() || durability_ != Durability::kOnDisk)
-    return absl::InvalidArgumentError("the group is no durable queue or stream");
+    return absl::InvalidArgumentError("the group is in memory, or its kind has no copies");
   if (request.version <= copy_version_) return absl::OkStatus();
   if (copy_proposed_in_ != core_->term()) {
     base::BytesBuilder entry;
@@ -47,11 +47,10 @@ absl::Status Group::ApplyBecomeCopy(const raft::Entry& entry) {
   copy_proposed_in_ = {};
   if (version <= copy_version_) return absl::OkStatus();
   copy_version_ = version;
-  if (IsCopy(kind_)) return absl::OkStatus();
+  if (traits_.copy_of) return absl::OkStatus();
   const std::string state = machine_->TakeImage().state;
   legacy_.reset();
-  WARREN_RETURN_IF_ERROR(
-      ChangeKind(kind_ == GroupKind::kStream ? GroupKind::kStreamCopy : GroupKind::kQueueCopy));
+  WARREN_RETURN_IF_ERROR(ChangeKind(*FindCopyKind(machines_, kind_)));
   return machine_->Succeed(state, base::Bytes::Copy(reader.rest()), entry.id.index);
 }
 
@@ -60,12 +59,8 @@ absl::Status Group::ChangeKind(GroupKind kind) {
   // StartOrStopLeading() tells the new machine.
   if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
   std::erase_if(machine_reads_, [](const auto& read) { return read.second.done == nullptr; });
-  kind_ = kind;
-  machine_ = machines_(kind_, this);
-  if (machine_ == nullptr) return UnknownKindError(id_, kind_, self());
-  SendCommitIfAwaited();
   wants_snapshot_ = true;
-  return absl::OkStatus();
+  return MakeMachine(kind);
 }
 
 }  // namespace warren::replication

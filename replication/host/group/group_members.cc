@@ -41,7 +41,7 @@ raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || !is_on_disk || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
   // The entries of a copy have the times of their source, which may be much earlier.
-  const raft::LogTime time = IsCopy(kind_) ? raft::LogTime() : Clock();
+  const raft::LogTime time = traits_.copy_of ? raft::LogTime() : Clock();
   const raft::StepResult result = Step(raft::ProposeConfigChange{.change = change, .clock = time});
   // Pump() repeats a refused promotion. Scheduling it after a refusal would never let it rest.
   if (core_->HasOutput()) ports_->Touch(id_);

@@ -183,8 +183,9 @@ void Group::OnCompleted() {
   const PendingWrite& write = writes_.OnCompleted();
   if (write.is_of_move) move_ = Move::kBetweenWrites;
   if (!write.fetched.empty() && fetcher_ != nullptr) fetcher_->OnStored(write.fetched);
-  // Other entries of the stream may wait for a member that is down.
-  if (!write.fetched.empty() && kind_ == GroupKind::kStream && IsComplete()) RepeatFailedReads();
+  // Other entries may wait for a member that is down.
+  if (!write.fetched.empty() && traits_.continues_after_lost_entries && IsComplete())
+    RepeatFailedReads();
   if (write.installed == nullptr) return;
   --installs_under_way_;
   // A later installation replaces this one, and all earlier ones wait for it.
@@ -280,7 +281,7 @@ void Group::Apply() {
     if (early) continue;
     if (GroupWatcher* const watcher = ports_->watcher()) {
       watcher->OnApplied(*this, applied_.id.index,
-                         TicketOf(kind_, entry.payload).IsNone() ? entry : WithoutTicket(entry));
+                         TicketIn(entry.payload).IsNone() ? entry : WithoutTicket(entry));
     }
     applied_ = entry.Head();
     terms_.Append(entry.id.term);
@@ -288,8 +289,7 @@ void Group::Apply() {
     recent_.PushBack({.index = entry.id.index, .bytes = bytes});
     recent_bytes_ += bytes;
     bytes_since_snapshot_ += bytes;
-    if (kind_ == GroupKind::kQueue || kind_ == GroupKind::kQueueCopy)
-      entry_sizes_.Add(entry.id.index, bytes);
+    if (traits_.tracks_entry_sizes) entry_sizes_.Add(entry.id.index, bytes);
   }
   if (timed_.index != raft::Index() && timed_.index <= applied_.id.index) {
     commit_time_ = ports_->clock().Now() - std::exchange(timed_, {}).proposed;
@@ -300,7 +300,7 @@ void Group::Apply() {
 
 absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
   if (IsBecomeCopy(entry) && CanBeCopy()) return ApplyBecomeCopy(entry);
-  if (const Ticket ticket = TicketOf(kind_, entry.payload); ticket.IsNone()) {
+  if (const Ticket ticket = TicketIn(entry.payload); ticket.IsNone()) {
     machine_->Apply(entry);
   } else {
     machine_->Apply(WithoutTicket(entry));

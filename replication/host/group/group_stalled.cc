@@ -11,8 +11,9 @@
 namespace warren::replication {
 namespace {
 
-// A replica of the catalog replaces this much of unwritten entries by a snapshot, or is outdated.
-constexpr size_t kUnwrittenCatalogBytesMax = size_t{8} << 20;
+// A replica that follows without its disk replaces this much of unwritten entries by a snapshot, or
+// is outdated.
+constexpr size_t kUnwrittenBytesMax = size_t{8} << 20;
 constexpr uint64_t kCommittedPerFetchMax = 4096;
 // It is outdated if it lacks entries and has applied none for this time, times the timeout factor.
 constexpr absl::Duration kOutdatedAfter = absl::Seconds(5);
@@ -89,15 +90,15 @@ void Group::HandOver() {
 // Each leader limits its unacknowledged entries, but there may be thousands of groups.
 bool Group::RefusesEntries() const {
   if (!Avoids(self())) return false;
-  return kind_ == GroupKind::kCatalog ? writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax
+  return traits_.follows_without_disk ? writes_.waiting_bytes() >= kUnwrittenBytesMax
                                       : ports_->HasRefusedWrites();
 }
 
 void Group::ReceiveWhileStalled(const raft::Message& message) {
-  const bool is_catalog = kind_ == GroupKind::kCatalog;
-  // An election would never end, and the catalog could apply nothing until a snapshot is stored.
-  const bool needs_disk = message.type == raft::MessageType::kTimeoutNow ||
-                          (message.type == raft::MessageType::kSnapshot && is_catalog);
+  // An election would never end, and the replica could apply nothing until a snapshot is stored.
+  const bool needs_disk =
+      message.type == raft::MessageType::kTimeoutNow ||
+      (message.type == raft::MessageType::kSnapshot && traits_.follows_without_disk);
   if (needs_disk && Avoids(self())) return;
   if (!message.entries.empty() && RefusesEntries()) {
     raft::Message without_entries = message;  // It still names the leader.
@@ -107,19 +108,20 @@ void Group::ReceiveWhileStalled(const raft::Message& message) {
     Step(raft::Received{message});
   }
   if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
-  if (is_catalog && message.type == raft::MessageType::kAppend && message.from == leader()) {
+  if (traits_.follows_without_disk && message.type == raft::MessageType::kAppend &&
+      message.from == leader()) {
     OnCommitAnnounced(message);
   }
 }
 
-// ---- The catalog on a stalled node
+// ---- Following without a disk
 //
-// The node's clients need a current catalog, whichever nodes store their messages. But a leader
+// The node's clients need a current state, whichever nodes store their messages. But a leader
 // stops sending entries to a member that acknowledges none. So it announces each commit, and the
 // member fetches the entries and applies them from memory.
 
 void Group::AnnounceCommit() {
-  if (kind_ != GroupKind::kCatalog || core_->role().role != raft::Role::kLeader) return;
+  if (!traits_.follows_without_disk || core_->role().role != raft::Role::kLeader) return;
   for (const NodeId member : stalled()) {
     if (member == self() || !IsStalled(member)) continue;
     raft::Message message = CommitMessage(self(), member, core_->term(), applied_.id);
@@ -205,13 +207,13 @@ bool Group::CanReplaceUnwritten() const {
 }
 
 bool Group::IsFull() const {
-  return writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax && !CanReplaceUnwritten();
+  return writes_.waiting_bytes() >= kUnwrittenBytesMax && !CanReplaceUnwritten();
 }
 
 // The snapshot must include all entries, because submitted writes may acknowledge any of them. That
 // is the case after each fetch that reaches the end of the log.
 bool Group::MustReplaceUnwritten() const {
-  return kind_ == GroupKind::kCatalog && writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax &&
+  return traits_.follows_without_disk && writes_.waiting_bytes() >= kUnwrittenBytesMax &&
          core_->last() == applied_.id && CanReplaceUnwritten();
 }
 

@@ -17,8 +17,9 @@ constexpr uint64_t kPlantedReadBatch = 8;
 // A member answers a fetch after this part of fetch_timeout, with the entries that it has read.
 constexpr int kAnswerAfterPart = 4;
 constexpr absl::Duration kReportFetchEvery = absl::Seconds(10);
-// Consumers of a stream repeat their reads, and its repair may wait for a member that is down.
-constexpr size_t kStreamReadsAfterRepairMax = 256;
+// A group that continues after lost entries serves readers meanwhile. They repeat their reads, and
+// the repair may wait for a member that is down.
+constexpr size_t kReadsAfterRepairMax = 256;
 
 // A replica without a snapshot has received its state from a leader, so it is not the only member.
 bool IsOnlyMember(const log::RecoveredGroup& found) {
@@ -102,7 +103,7 @@ raft::SnapshotRef Group::TakeSnapshot() {
   if (protocol >= kProtocolUpgradingMachines && durability_ == Durability::kOnDisk)
     snapshot->state = AddHistory(std::move(snapshot->state), history_);
   snapshot->state = AddCopyVersion(std::move(snapshot->state), copy_version_);
-  // A legacy is needed soon, and must not burden the snapshots of a large stream for ever.
+  // A legacy is needed soon, and must not burden the snapshots of a large group for ever.
   constexpr uint64_t kLegacyStoredEntries = 1'000'000;
   if (legacy_ != nullptr && protocol >= kProtocolMirroredQueues &&
       applied_.id.index < legacy_->first + kLegacyStoredEntries &&
@@ -185,7 +186,7 @@ void Group::PollFetches() {
                {{"fetched", fetcher_->fetched()}, {"missing", fetcher_->missing()}});
   }
   MaybeAcceptLoss();
-  if (!can_ask) MaybeSkipLostChunks();
+  if (!can_ask) MaybeSkipLostEntries();
   if (fetcher_ != nullptr && fetcher_->IsDone()) OnNothingMissing();
 }
 
@@ -209,7 +210,7 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
   ChangeFetcher([&](Fetcher& fetcher) {
     entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
   });
-  if (HoldsStream()) NoteReplacements(entries);
+  if (MayReplaceLostEntries()) NoteReplacements(entries);
   size_t bytes = 0;
   for (const raft::Entry& entry : entries) bytes += raft::AccountedBytes(entry);
   ports_->fetch_budget().OnBytes(ports_->clock().Now(), bytes);
@@ -251,10 +252,10 @@ void Group::RepeatFailedReads() {
 // member continues without the lost entries.
 void Group::MaybeAcceptLoss() {
   if (core_.has_value() || fetcher_ == nullptr) return;
-  // Such a stream has its state, and OnRead() deals with lost chunks when they are needed.
-  if (kind_ == GroupKind::kStream && machine_ != nullptr) {
+  // Such a group has its state, and OnRead() deals with lost entries when they are needed.
+  if (traits_.continues_after_lost_entries && machine_ != nullptr) {
     const auto found = ports_->log().Describe(id_);
-    if (found.ok() && IsOnlyVoterOfStream(kind_, found->snapshot->membership, self())) {
+    if (found.ok() && ReplacesLostEntriesAlone(found->snapshot->membership)) {
       StopFetching();
       if (const absl::Status status = StartWithCompleteLog(); !status.ok()) Fail(status);
       return;
@@ -361,10 +362,10 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
       pending.bytes += raft::AccountedBytes(entry);
       pending.answer.entries.push_back(std::move(entry));
     }
-  } else if (kind_ != GroupKind::kStream || absl::IsDataLoss(entries.status()) ||
+  } else if (!traits_.continues_after_lost_entries || absl::IsDataLoss(entries.status()) ||
              absl::IsNotFound(entries.status())) {
     pending.unread.PopFirst();  // A read fails only if its first entry is not available.
-    if (kind_ == GroupKind::kStream && IsComplete()) StartRepair(entries.status());
+    if (traits_.continues_after_lost_entries && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.
     if (!pending.answer.entries.empty()) return AnswerFetch(number);
@@ -411,11 +412,11 @@ void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
 void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries) {
   if (!fault_.ok()) return;
   ports_->Touch(id_);
-  // Without replacements, no new replica could ever copy the stream. The reader tries again.
+  // Without replacements, no new replica could ever copy the group. The reader tries again.
   if (absl::IsDataLoss(entries.status()) && IsRunning() &&
-      IsOnlyVoterOfStream(kind_, core_->membership(), self())) {
+      ReplacesLostEntriesAlone(core_->membership())) {
     const auto found = ports_->log().Describe(id_);
-    if (found.ok() && !writes_.IsStuck()) ReplaceLostChunks(found->missing, found->terms);
+    if (found.ok() && !writes_.IsStuck()) ReplaceLostEntries(found->missing, found->terms);
     entries = absl::UnavailableError(entries.status().message());
   }
   switch (tag.purpose) {
@@ -431,8 +432,8 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
 // Damage is detected only when entries are read. Requests the lost entries from other members;
 // afterwards the read is repeated.
 bool Group::Repairs(uint64_t number, const absl::Status& status) {
-  const bool is_full = kind_ == GroupKind::kStream && machine_reads_.contains(number) &&
-                       after_repair_.size() >= kStreamReadsAfterRepairMax;
+  const bool is_full = traits_.continues_after_lost_entries && machine_reads_.contains(number) &&
+                       after_repair_.size() >= kReadsAfterRepairMax;
   if (is_full || !StartRepair(status)) return false;
   after_repair_.push_back(number);
   return true;
@@ -446,7 +447,7 @@ bool Group::StartRepair(const absl::Status& status) {
     Log().Warning("group.damaged",
                   {{"missing", found->missing.size()}, {"why", status.ToString()}});
     StartFetching(found->missing);
-  } else if (kind_ == GroupKind::kStream && IsComplete()) {
+  } else if (traits_.continues_after_lost_entries && IsComplete()) {
     fetcher_->AddMissing(found->missing, found->base.id.index, found->terms);
   }
   return true;
@@ -460,7 +461,7 @@ void Group::OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Ent
   loads_.erase(found);
   std::span<const raft::Entry> loaded;
   if (entries.ok()) loaded = *entries;
-  if (kind_ == GroupKind::kStream) {
+  if (traits_.continues_after_lost_entries) {
     // A member that applied a replacement would get another state. It needs the snapshot.
     const auto lost = std::ranges::find_if(loaded, [this](const raft::Entry& entry) {
       return IsReplacement(entry) && entry.id.index <= core_->snapshot();
@@ -474,11 +475,11 @@ void Group::OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entr
   const auto found = machine_reads_.find(number);
   if (found == machine_reads_.end() || machine_ == nullptr) return;
   if (!entries.ok() && core_.has_value() && Repairs(number, entries.status())) return;
-  if (entries.ok() && kind_ == GroupKind::kStream) NoteReplacements(*entries);
+  if (entries.ok() && traits_.continues_after_lost_entries) NoteReplacements(*entries);
   MachineRead read = std::move(machine_reads_.extract(found).mapped());
   if (entries.ok()) {
     for (raft::Entry& entry : *entries) {
-      if (!TicketOf(kind_, entry.payload).IsNone()) entry = WithoutTicket(entry);
+      if (!TicketIn(entry.payload).IsNone()) entry = WithoutTicket(entry);
     }
   }
   if (read.done != nullptr) return read.done(std::move(entries));

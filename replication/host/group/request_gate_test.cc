@@ -165,8 +165,7 @@ TEST(TicketTest, EntryGivesBackItsTicketAndItsPayload) {
   const SealedPayload payload = WithTicket(ticket, plain);
   EXPECT_EQ(payload.bytes.view(),
             std::string("\xFA\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0x", 26));
-  EXPECT_EQ(TicketOf(GroupKind::kCatalog, payload.bytes), ticket);
-  EXPECT_TRUE(TicketOf(GroupKind{64}, payload.bytes).IsNone());
+  EXPECT_EQ(TicketOf(payload.bytes), ticket);
   const raft::Entry entry{
       .id = {}, .time = {}, .crc_known = true, .crc = payload.crc, .payload = payload.bytes};
   EXPECT_EQ(WithoutTicket(entry).PayloadCrc(), plain.crc);

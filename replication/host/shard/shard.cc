@@ -263,14 +263,15 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
     return absl::ResourceExhaustedError(
         absl::StrCat("group ", spec.group.value(), ": an old replica is being deleted"));
   }
+  const GroupTraits traits = TraitsOf(platform_.machines, spec.kind);
   if (const Group* const here = Find(spec.group)) {
     if (here->durability() != spec.durability) {
       return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
                                                         " already exists on this node, ",
                                                         Name(here->durability())));
     }
-    if (here->machine() != nullptr && here->kind() != spec.kind && !IsCopy(here->kind()) &&
-        !IsCopy(spec.kind)) {
+    if (here->machine() != nullptr && here->kind() != spec.kind && !here->traits().copy_of &&
+        !traits.copy_of) {
       return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
                                                         " already exists with kind ",
                                                         static_cast<int>(here->kind())));
@@ -289,8 +290,7 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   // the group is in fact new, the other members can elect a leader without this replica.
   const bool may_be_lost = platform_.removed_groups->MayHaveLost(spec.group);
   const bool may_be_old = may_be_lost && spec.voters.size() > 1;
-  // The broker decides itself whether a lost queue, stream or catalog starts again.
-  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kStreamCopy) {
+  if (may_be_lost && !may_be_old && !traits.may_start_again) {
     return absl::FailedPreconditionError(absl::StrCat(
         "group ", spec.group.value(), " may have existed before: node ", self().value(),
         " has left it, or has lost its log. Use another number or another node"));

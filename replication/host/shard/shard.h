@@ -63,9 +63,7 @@ struct ShardPlatform {
   RemovedGroups* removed_groups = nullptr;
   // The same for all shards of a node.
   std::shared_ptr<FetchBandwidth> fetch_bandwidth = std::make_shared<FetchBandwidth>();
-  MachineFactory machines;
-  // Returns whether `machines` supports a kind. Null: it supports all kinds.
-  std::function<bool(GroupKind)> has_kind = nullptr;
+  MachineKinds machines;
   base::Logger logger;
   HostBug bug = HostBug::kNone;
 };

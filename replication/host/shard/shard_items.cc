@@ -113,7 +113,7 @@ void Shard::OnRaft(NodeId from, const Envelope& envelope) {
 // A snapshot of an unknown kind must not be stored, because the node could not start with it.
 bool Shard::SupportsKind(GroupId group, const raft::Snapshot& snapshot) const {
   const GroupKind kind = KindOfState(snapshot.state);
-  if (!platform_.has_kind || platform_.has_kind(kind)) return true;
+  if (platform_.machines.contains(kind)) return true;
   LoggerOf(group).Warning("group.create_failed",
                           {{"why", UnknownKindError(group, kind, self()).ToString()}});
   return false;

@@ -80,9 +80,12 @@ class ShardTest : public ::testing::Test {
     EXPECT_TRUE(removed_groups_.Open(&log, nullptr, Incarnation(1)).ok());
     ShardPlatform platform = Platform();
     platform.log = &log;
-    platform.machines = [](GroupKind, GroupHandle* group) {
-      return std::make_unique<QueueReplica>(QueueReplicaConfig(), group, QueueEventSinks());
-    };
+    platform.machines[GroupKind::kQueue] = {
+        .make =
+            [](GroupHandle* group) {
+              return std::make_unique<QueueReplica>(QueueReplicaConfig(), group, QueueEventSinks());
+            },
+        .traits = kQueueTraits};
     return platform;
   }
 

@@ -7,16 +7,16 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "replication/log/files/stream_file.h"
+#include "replication/log/files/entry_file.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/types.h"
 
 namespace warren::log {
 
 // Consecutive entries that one access returns: from memory, from neighbouring frames of a segment,
-// from the store, or from a stream file.
+// from the store, or from an entry file.
 struct ReadStretch {
-  enum class From : uint8_t { kMemory, kSegment, kStore, kStreamFile };
+  enum class From : uint8_t { kMemory, kSegment, kStore, kEntryFile };
   From from = From::kMemory;
   raft::Index first;
   raft::Index last;
@@ -24,15 +24,15 @@ struct ReadStretch {
   std::shared_ptr<const Segment> segment;  // For kSegment.
   std::vector<SegmentPiece> pieces;        // For kSegment: one for each entry.
   FrameNo frame_no;                        // For kSegment: the frame of the first entry.
-  StreamFile file;                         // For kStreamFile.
+  EntryFile file;                          // For kEntryFile.
 };
 
 // Created under the log's lock, executed without it.
 struct ReadPlan {
   raft::GroupId group;
   GroupNo no;
-  // Earlier segments are read through the page cache. For streams, whose entries are read by many
-  // consumers; not for the segment that is being written, whose writer would have to wait.
+  // Earlier segments are read through the page cache. For groups with files, whose entries have
+  // many readers; not for the segment that is being written, whose writer would have to wait.
   SegmentNo cached_below;
   std::vector<ReadStretch> stretches;
   std::vector<std::optional<raft::Term>> terms;  // Of all entries; nullopt if unknown.

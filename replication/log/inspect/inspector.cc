@@ -10,7 +10,7 @@
 #include "base/status_macros.h"
 #include "raft/codec.h"
 #include "replication/log/disk/aligned_buffer.h"
-#include "replication/log/files/stream_directory.h"
+#include "replication/log/files/entry_file_directory.h"
 #include "replication/log/group_table.h"
 #include "replication/log/store/store.h"
 #include "replication/log/store/store_key.h"
@@ -24,7 +24,7 @@ namespace {
 class Inspector {
  public:
   Inspector(FileSystem* files, const InspectOptions& options, std::ostream& out)
-      : files_(files), options_(options), out_(out), streams_(files, options.directory) {}
+      : files_(files), options_(options), out_(out), entry_files_(files, options.directory) {}
 
   absl::StatusOr<Inspection> Run() {
     StoreConfig config;
@@ -37,10 +37,10 @@ class Inspector {
     if (options_.frames) PrintFrames();
     groups_.TakeRecords(contents_);
     if (!groups_.Replay(scan_)) Report("the segments contain data of an unknown group");
-    WARREN_RETURN_IF_ERROR(FindStreamFiles());
+    WARREN_RETURN_IF_ERROR(FindEntryFiles());
     PrintGroups();
     if (options_.verify) WARREN_RETURN_IF_ERROR(VerifyStore());
-    if (options_.verify) WARREN_RETURN_IF_ERROR(VerifyStreamFiles());
+    if (options_.verify) WARREN_RETURN_IF_ERROR(VerifyEntryFiles());
     out_ << (found_.damage == 0 ? "no damage found\n"
                                 : absl::StrCat("faults: ", found_.damage, "\n"));
     return found_;
@@ -132,31 +132,32 @@ class Inspector {
     }
   }
 
-  absl::Status FindStreamFiles() {
-    WARREN_ASSIGN_OR_RETURN(const std::vector<StreamFile> files, streams_.List());
+  absl::Status FindEntryFiles() {
+    WARREN_ASSIGN_OR_RETURN(const std::vector<EntryFile> files, entry_files_.List());
     uint64_t bytes = 0;
-    for (const StreamFile& file : files) {
+    for (const EntryFile& file : files) {
       bytes += file.bytes;
       GroupState* const group = groups_.Find(file.group);
-      if (group != nullptr && file.segment <= contents_.log.retired) group->stream_files.Add(file);
+      if (group != nullptr && file.segment <= contents_.log.retired) group->entry_files.Add(file);
     }
     if (!files.empty()) out_ << "streams: " << files.size() << " files, " << bytes << " bytes\n";
     for (const auto& [no, group] : groups_.groups()) {
-      group->LoseInFiles(group->stream_files.IndexesWithoutFile());
+      group->LoseInFiles(group->entry_files.IndexesWithoutFile());
     }
     return absl::OkStatus();
   }
 
   // Reports only damage of entries that are needed and have no newer copy.
-  absl::Status VerifyStreamFiles() {
+  absl::Status VerifyEntryFiles() {
     for (const auto& [no, group] : groups_.groups()) {
       if (options_.group.has_value() && *options_.group != group->id()) continue;
-      for (const StreamFile& file : group->stream_files.files()) {
-        if (options_.group.has_value()) out_ << "  " << streams_.PathOf(file) << "\n";
-        WARREN_ASSIGN_OR_RETURN(base::IntervalSet damaged, streams_.FindDamage(file, group->id()));
-        if (!damaged.empty()) damaged.IntersectWith(group->stream_files.IndexesIn(file));
+      for (const EntryFile& file : group->entry_files.files()) {
+        if (options_.group.has_value()) out_ << "  " << entry_files_.PathOf(file) << "\n";
+        WARREN_ASSIGN_OR_RETURN(base::IntervalSet damaged,
+                                entry_files_.FindDamage(file, group->id()));
+        if (!damaged.empty()) damaged.IntersectWith(group->entry_files.IndexesIn(file));
         const uint64_t lost = group->LoseInFiles(std::move(damaged));
-        if (lost > 0) Report(absl::StrCat(streams_.PathOf(file), ": damaged entries: ", lost));
+        if (lost > 0) Report(absl::StrCat(entry_files_.PathOf(file), ": damaged entries: ", lost));
       }
     }
     return absl::OkStatus();
@@ -209,8 +210,8 @@ class Inspector {
   }
 
   void VerifyEntry(const GroupState& group, raft::Index index, std::string_view value) {
-    // Entries in segments and in stream files take precedence.
-    if (group.stream_files.indexes().Contains(index.value())) return;
+    // Entries in segments and in entry files take precedence.
+    if (group.entry_files.indexes().Contains(index.value())) return;
     if (group.places().Find(index).has_value() || group.missing().Contains(index.value())) return;
     const absl::StatusOr<raft::Entry> entry =
         raft::DecodeEntry(group.id(), index, base::Bytes::Copy(value));
@@ -228,7 +229,7 @@ class Inspector {
   FileSystem* const files_;
   const InspectOptions& options_;
   std::ostream& out_;
-  const StreamDirectory streams_;
+  const EntryFileDirectory entry_files_;
   std::unique_ptr<Store> store_;
   Store::Contents contents_;
   LogScan scan_;

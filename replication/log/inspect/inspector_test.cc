@@ -75,7 +75,7 @@ TEST_F(InspectTest, ReportsDamage) {
   EXPECT_THAT(out_.str(), HasSubstr("FAULT segment"));
 }
 
-TEST_F(InspectTest, ReportsDamagedAndMissingStreamFiles) {
+TEST_F(InspectTest, ReportsDamagedAndMissingEntryFiles) {
   EXPECT_THAT(log_.CreateStream(8), IsOk());
   EXPECT_THAT(log_.Append(8, MakeEntries(2, 4, 1, 500)), IsOk());
   EXPECT_THAT(log_.Snapshot(8, MakeSnapshot(4, 1, {2, 3, 4})), IsOk());

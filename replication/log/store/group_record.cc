@@ -129,7 +129,7 @@ bool IsWhole(const raft::EntryId& id) {
 std::string EncodeGroupRecord(const GroupRecord& record) {
   const raft::EntryId snapshot =
       record.snapshot != nullptr ? record.snapshot->last.id : raft::EntryId{};
-  const bool has_files = !record.in_stream_files.empty();
+  const bool has_files = !record.in_files.empty();
   std::string out;
   base::PutFixed8(&out, has_files ? kRecordVersionWithFiles : kRecordVersion);
   base::PutFixed8(&out, record.hard_state.amnesiac ? kAmnesiac : 0);
@@ -147,7 +147,7 @@ std::string EncodeGroupRecord(const GroupRecord& record) {
   Put(&out, snapshot.term);
   PutTerms(record.terms, &out);
   base::PutLengthPrefixed(&out, record.missing.empty() ? "" : record.missing.Serialize());
-  if (has_files) base::PutLengthPrefixed(&out, record.in_stream_files.Serialize());
+  if (has_files) base::PutLengthPrefixed(&out, record.in_files.Serialize());
   return Seal(record.no, std::move(out));
 }
 
@@ -183,7 +183,7 @@ absl::StatusOr<DecodedGroupRecord> DecodeGroupRecord(GroupNo no, std::string_vie
     WARREN_ASSIGN_OR_RETURN(record.missing, DecodeIndexes(no, missing));
   }
   if (has_files) {
-    WARREN_ASSIGN_OR_RETURN(record.in_stream_files, DecodeIndexes(no, in_files));
+    WARREN_ASSIGN_OR_RETURN(record.in_files, DecodeIndexes(no, in_files));
   }
   record.snapshot_is_new = false;
   return decoded;

@@ -28,8 +28,8 @@ struct GroupRecord {
   raft::Index last;      // The last entry in the store; base.id.index if there is none.
   raft::TermRuns terms;  // Terms of the entries in the store, from the first live one or `base` on.
   base::IntervalSet missing;  // Damaged entries that have not been restored.
-  // Live entries that are in stream files and not in the store.
-  base::IntervalSet in_stream_files;
+  // Live entries that are in entry files and not in the store.
+  base::IntervalSet in_files;
   // The store may contain older entries up to here; those above `last` are invalid.
   raft::Index stored_last;
   raft::SnapshotRef snapshot;   // Null if there is none. Stored under its own key.
@@ -40,7 +40,7 @@ struct GroupRecord {
 // CRC-32C that includes their key. Each value has exactly one encoding. Errors: DATA_LOSS for bytes
 // that are damaged or belong to another group, UNIMPLEMENTED for later versions.
 inline constexpr uint8_t kRecordVersion = 1;
-// For the record of a group with stream files.
+// For the record of a group with entry files.
 inline constexpr uint8_t kRecordVersionWithFiles = 2;
 
 // Does not include the snapshot itself, only whether it exists and where it ends. Requires:

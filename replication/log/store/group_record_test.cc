@@ -94,15 +94,15 @@ TEST(GroupRecordTest, RecordOfAnotherGroupIsDamage) {
               StatusIs(absl::StatusCode::kDataLoss, HasSubstr("group no 8")));
 }
 
-TEST(GroupRecordTest, OnlyARecordWithStreamFilesHasVersionTwo) {
+TEST(GroupRecordTest, OnlyARecordWithEntryFilesHasVersionTwo) {
   GroupRecord record = FullRecord();
   EXPECT_EQ(EncodeGroupRecord(record)[0], 1);
-  record.in_stream_files.InsertRange(2, 4);
+  record.in_files.InsertRange(2, 4);
   const std::string bytes = EncodeGroupRecord(record);
   EXPECT_EQ(bytes[0], 2);
   const auto decoded = DecodeGroupRecord(GroupNo(7), bytes);
   ASSERT_TRUE(decoded.ok()) << decoded.status();
-  EXPECT_EQ(decoded->record.in_stream_files, record.in_stream_files);
+  EXPECT_EQ(decoded->record.in_files, record.in_files);
 }
 
 TEST(GroupRecordTest, LaterVersionIsReportedAsSuch) {

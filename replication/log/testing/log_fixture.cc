@@ -68,7 +68,7 @@ absl::Status LogFixture::Open() {
   platform.listener = &listener;
   platform.random = [this] { return rng_.Next(); };
   platform.compacts_by_itself = false;
-  platform.is_stream = [this](const raft::Snapshot&) { return has_streams; };
+  platform.uses_files = [this](const raft::Snapshot&) { return uses_files; };
   platform.bug = bug;
   absl::StatusOr<std::unique_ptr<LogEngine>> engine =
       LogEngine::Open(config, std::move(platform), &recovery);
@@ -91,7 +91,7 @@ absl::Status LogFixture::Create(uint64_t group) {
 }
 
 absl::Status LogFixture::CreateStream(uint64_t group) {
-  has_streams = true;
+  uses_files = true;
   raft::Recovered first;
   first.hard_state.term = raft::Term(1);
   first.snapshot = MakeSnapshot(1, 1);

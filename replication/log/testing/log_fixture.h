@@ -51,7 +51,7 @@ class LogFixture {
 
   LogConfig config;
   PlantedBug bug = PlantedBug::kNone;
-  bool has_streams = false;  // Groups that are created or recovered with a snapshot are streams.
+  bool uses_files = false;  // Groups that are created or recovered with a snapshot use files.
   RecordingListener listener;
   base::ManualClock clock;
   Recovery recovery;

@@ -23,8 +23,8 @@ enum class PlantedBug : uint8_t {
   kDirectoryNotSynced,      // The name of a new segment file may be lost in a power failure.
   kDamageTakenForTornTail,  // Recovery stops at the first damage without reporting it.
   kHardStateLeftBehind,     // Retiring a segment deletes the last copy of a hard state.
-  kStreamFileNotSynced,     // A segment retires before its stream files are durable.
-  kStreamFileRemovedEarly,  // A stream file is removed before the snapshot is durable.
+  kEntryFileNotSynced,      // A segment retires before its entry files are durable.
+  kEntryFileRemovedEarly,   // An entry file is removed before the snapshot is durable.
 };
 inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
     "none",

@@ -1,4 +1,4 @@
-// StreamDirectory: writes, reads and removes the stream files of a log.
+// EntryFileDirectory: writes, reads and removes the entry files of a log.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/containers/interval_set.h"
 #include "replication/log/disk/file_system.h"
-#include "replication/log/files/stream_file.h"
+#include "replication/log/files/entry_file.h"
 #include "replication/log/wal/planted_bug.h"
 
 namespace warren::log {
@@ -28,39 +28,39 @@ namespace warren::log {
 // removed file frees its space at once. The directory is created with the first file.
 //
 // Errors are those of FileSystem. Thread safety: const functions on any thread, the others on one.
-class StreamDirectory {
+class EntryFileDirectory {
  public:
   // `directory` is that of the log.
-  StreamDirectory(FileSystem* files, const std::string& directory,
-                  PlantedBug bug = PlantedBug::kNone)
+  EntryFileDirectory(FileSystem* files, const std::string& directory,
+                     PlantedBug bug = PlantedBug::kNone)
       : files_(files), directory_(directory + "/streams"), bug_(bug) {}
 
   // Returns the size of the table in a file with this many entries.
   static constexpr size_t TableBytes(size_t count) { return (count + 1) * sizeof(uint32_t); }
 
-  std::string PathOf(const StreamFile& file) const;
-  bool IsAbsent(const StreamFile& file) const;
+  std::string PathOf(const EntryFile& file) const;
+  bool IsAbsent(const EntryFile& file) const;
   // Returns the files, the oldest first. Ignores other names.
-  absl::StatusOr<std::vector<StreamFile>> List() const;
+  absl::StatusOr<std::vector<EntryFile>> List() const;
 
   // Each call appends the bytes of the next entries, at least one.
   using Source = absl::FunctionRef<void(absl::FunctionRef<void(std::string_view)> append)>;
   // Writes and syncs a file with entries of these sizes. After an error the file does not exist.
-  absl::Status Write(const StreamFile& file, Caching caching, std::span<const uint32_t> sizes,
+  absl::Status Write(const EntryFile& file, Caching caching, std::span<const uint32_t> sizes,
                      Source source);
-  absl::Status Remove(const StreamFile& file);  // Succeeds if the file does not exist.
+  absl::Status Remove(const EntryFile& file);  // Succeeds if the file does not exist.
   // Makes all creations and removals durable.
   absl::Status Sync();
 
   // Returns the encoded entries from `first` up to at most `last`, limited to `bytes_max` but at
   // least one. They are not checked: in a damaged or missing file, they are wrong or empty.
-  absl::StatusOr<std::vector<base::Bytes>> Read(const StreamFile& file, raft::Index first,
+  absl::StatusOr<std::vector<base::Bytes>> Read(const EntryFile& file, raft::Index first,
                                                 raft::Index last, size_t bytes_max) const;
   // Reads the whole file, and returns the indexes of the entries that are not intact.
-  absl::StatusOr<base::IntervalSet> FindDamage(const StreamFile& file, raft::GroupId group) const;
+  absl::StatusOr<base::IntervalSet> FindDamage(const EntryFile& file, raft::GroupId group) const;
 
  private:
-  absl::Status Fill(const StreamFile& file, Caching caching, std::span<const uint32_t> sizes,
+  absl::Status Fill(const EntryFile& file, Caching caching, std::span<const uint32_t> sizes,
                     Source source);
 
   FileSystem* const files_;

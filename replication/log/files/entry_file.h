@@ -1,4 +1,4 @@
-// StreamFile: consecutive entries of one stream, in a file that is written once.
+// EntryFile: consecutive entries of one group, in a file that is written once.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace warren::log {
 
 // All members are part of the file's name, so a start opens no file. The format is specified in
 // docs/formats/stream_files.md.
-struct StreamFile {
+struct EntryFile {
   GroupNo group;
   SegmentNo segment;  // The segment whose retirement wrote the file.
   raft::Index first;
@@ -18,7 +18,7 @@ struct StreamFile {
   uint32_t bytes = 0;  // Size of the file.
 
   uint64_t count() const { return last - first + 1; }
-  friend bool operator==(const StreamFile&, const StreamFile&) = default;
+  friend bool operator==(const EntryFile&, const EntryFile&) = default;
 };
 
 }  // namespace warren::log

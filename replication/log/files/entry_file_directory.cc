@@ -1,4 +1,4 @@
-#include "replication/log/files/stream_directory.h"
+#include "replication/log/files/entry_file_directory.h"
 
 #include <algorithm>
 #include <array>
@@ -27,12 +27,12 @@ constexpr uint64_t kUnsyncedBytesMax = uint64_t{8} << 20;
 constexpr uint64_t kVerifyEntriesMax = 4096;
 constexpr size_t kVerifyBytesMax = size_t{1} << 20;
 
-std::string FileNameOf(const StreamFile& file) {
+std::string FileNameOf(const EntryFile& file) {
   return absl::StrCat(file.group.value(), "-", file.segment.value(), "-", file.first.value(), "-",
                       file.last.value(), "-", file.bytes, ".v1");
 }
 
-std::optional<StreamFile> ParseFileName(const std::string& name) {
+std::optional<EntryFile> ParseFileName(const std::string& name) {
   const std::vector<std::string> parts = absl::StrSplit(name, absl::ByAnyChar("-."));
   std::array<uint64_t, 5> numbers{};
   if (parts.size() != numbers.size() + 1) return std::nullopt;
@@ -41,11 +41,11 @@ std::optional<StreamFile> ParseFileName(const std::string& name) {
       return std::nullopt;
     }
   }
-  const StreamFile file = {.group = GroupNo(numbers[0]),
-                           .segment = SegmentNo(numbers[1]),
-                           .first = raft::Index(numbers[2]),
-                           .last = raft::Index(numbers[3]),
-                           .bytes = static_cast<uint32_t>(numbers[4])};
+  const EntryFile file = {.group = GroupNo(numbers[0]),
+                          .segment = SegmentNo(numbers[1]),
+                          .first = raft::Index(numbers[2]),
+                          .last = raft::Index(numbers[3]),
+                          .bytes = static_cast<uint32_t>(numbers[4])};
   if (file.first > file.last || file.count() > file.bytes || FileNameOf(file) != name) {
     return std::nullopt;
   }
@@ -61,7 +61,7 @@ absl::StatusOr<base::Bytes> ReadUpTo(const File& file, uint64_t offset, size_t s
 
 // Returns the start of the first entry of `table`, and the ends of the entries to read. Stops
 // before an offset that cannot be right.
-std::vector<uint32_t> OffsetsToRead(std::string_view table, const StreamFile& file,
+std::vector<uint32_t> OffsetsToRead(std::string_view table, const EntryFile& file,
                                     size_t bytes_max) {
   base::Reader reader(table);
   std::vector<uint32_t> offsets = {reader.Fixed32().value_or(0)};
@@ -107,29 +107,29 @@ class BlockWriter {
 
 }  // namespace
 
-std::string StreamDirectory::PathOf(const StreamFile& file) const {
+std::string EntryFileDirectory::PathOf(const EntryFile& file) const {
   return absl::StrCat(directory_, "/", FileNameOf(file));
 }
 
-bool StreamDirectory::IsAbsent(const StreamFile& file) const {
+bool EntryFileDirectory::IsAbsent(const EntryFile& file) const {
   return absl::IsNotFound(files_->Open(PathOf(file), OpenMode::kRead, Caching::kBuffered).status());
 }
 
-absl::StatusOr<std::vector<StreamFile>> StreamDirectory::List() const {
-  std::vector<StreamFile> found;
+absl::StatusOr<std::vector<EntryFile>> EntryFileDirectory::List() const {
+  std::vector<EntryFile> found;
   const absl::StatusOr<std::vector<std::string>> names = files_->List(directory_);
   if (absl::IsNotFound(names.status())) return found;
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
-    if (const std::optional<StreamFile> file = ParseFileName(name)) found.push_back(*file);
+    if (const std::optional<EntryFile> file = ParseFileName(name)) found.push_back(*file);
   }
   std::stable_sort(found.begin(), found.end(),
-                   [](const StreamFile& a, const StreamFile& b) { return a.segment < b.segment; });
+                   [](const EntryFile& a, const EntryFile& b) { return a.segment < b.segment; });
   return found;
 }
 
-absl::Status StreamDirectory::Write(const StreamFile& file, Caching caching,
-                                    std::span<const uint32_t> sizes, Source source) {
+absl::Status EntryFileDirectory::Write(const EntryFile& file, Caching caching,
+                                       std::span<const uint32_t> sizes, Source source) {
   WARREN_RETURN_IF_ERROR(files_->CreateDirectories(directory_));
   is_synced_ = false;
   absl::Status filled = Fill(file, caching, sizes, source);
@@ -137,8 +137,8 @@ absl::Status StreamDirectory::Write(const StreamFile& file, Caching caching,
   return filled;
 }
 
-absl::Status StreamDirectory::Fill(const StreamFile& file, Caching caching,
-                                   std::span<const uint32_t> sizes, Source source) {
+absl::Status EntryFileDirectory::Fill(const EntryFile& file, Caching caching,
+                                      std::span<const uint32_t> sizes, Source source) {
   WARREN_ASSIGN_OR_RETURN(const std::unique_ptr<File> out,
                           files_->Open(PathOf(file), OpenMode::kCreate, caching));
   const size_t padding = (kBlockBytes - file.bytes % kBlockBytes) % kBlockBytes;
@@ -155,16 +155,16 @@ absl::Status StreamDirectory::Fill(const StreamFile& file, Caching caching,
   writer.Append(std::string(padding, '\0'));
   writer.Flush();
   WARREN_RETURN_IF_ERROR(writer.status());
-  return base::IsPlanted<PlantedBug::kStreamFileNotSynced>(bug_) ? absl::OkStatus() : out->Sync();
+  return base::IsPlanted<PlantedBug::kEntryFileNotSynced>(bug_) ? absl::OkStatus() : out->Sync();
 }
 
-absl::Status StreamDirectory::Remove(const StreamFile& file) {
+absl::Status EntryFileDirectory::Remove(const EntryFile& file) {
   const absl::Status removed = files_->Remove(PathOf(file));
   if (removed.ok()) is_synced_ = false;
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }
 
-absl::Status StreamDirectory::Sync() {
+absl::Status EntryFileDirectory::Sync() {
   if (is_synced_) return absl::OkStatus();
   // An operator may have deleted the directory. The entries in it are then lost like any others.
   WARREN_RETURN_IF_ERROR(files_->CreateDirectories(directory_));
@@ -173,9 +173,10 @@ absl::Status StreamDirectory::Sync() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<base::Bytes>> StreamDirectory::Read(const StreamFile& file,
-                                                               raft::Index first, raft::Index last,
-                                                               size_t bytes_max) const {
+absl::StatusOr<std::vector<base::Bytes>> EntryFileDirectory::Read(const EntryFile& file,
+                                                                  raft::Index first,
+                                                                  raft::Index last,
+                                                                  size_t bytes_max) const {
   const size_t count = last - first + 1;
   const auto in = files_->Open(PathOf(file), OpenMode::kRead, Caching::kBuffered);
   if (absl::IsNotFound(in.status())) return std::vector<base::Bytes>(count);
@@ -195,8 +196,8 @@ absl::StatusOr<std::vector<base::Bytes>> StreamDirectory::Read(const StreamFile&
   return entries;
 }
 
-absl::StatusOr<base::IntervalSet> StreamDirectory::FindDamage(const StreamFile& file,
-                                                              raft::GroupId group) const {
+absl::StatusOr<base::IntervalSet> EntryFileDirectory::FindDamage(const EntryFile& file,
+                                                                 raft::GroupId group) const {
   base::IntervalSet damaged;
   for (raft::Index index = file.first; index <= file.last;) {
     const raft::Index last = std::min(file.last, index + (kVerifyEntriesMax - 1));

@@ -1,26 +1,26 @@
-#include "replication/log/files/stream_file_set.h"
+#include "replication/log/files/entry_file_set.h"
 
 #include <algorithm>
 
 namespace warren::log {
 
-void StreamFileSet::SetIndexes(base::IntervalSet indexes) {
+void EntryFileSet::SetIndexes(base::IntervalSet indexes) {
   indexes_ = std::move(indexes);
   has_changed_ = true;
 }
 
-void StreamFileSet::Add(const StreamFile& file) {
+void EntryFileSet::Add(const EntryFile& file) {
   files_.push_back(file);
   has_changed_ = true;
 }
 
-std::vector<StreamFile> StreamFileSet::KeepOnly(const base::IntervalSet& live) {
+std::vector<EntryFile> EntryFileSet::KeepOnly(const base::IntervalSet& live) {
   const uint64_t before = indexes_.size();
   if (before > 0) indexes_.IntersectWith(live);
   if (!std::exchange(has_changed_, false) && indexes_.size() == before) return {};
   base::IntervalSet rest = indexes_;
-  std::vector<StreamFile> needed;
-  std::vector<StreamFile> unneeded;
+  std::vector<EntryFile> needed;
+  std::vector<EntryFile> unneeded;
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
     const bool is_needed = rest.EraseRange(file->first.value(), file->last.value()) > 0;
     (is_needed ? needed : unneeded).push_back(*file);
@@ -29,7 +29,7 @@ std::vector<StreamFile> StreamFileSet::KeepOnly(const base::IntervalSet& live) {
   return unneeded;
 }
 
-std::optional<StreamFileSet::Place> StreamFileSet::Find(raft::Index index) const {
+std::optional<EntryFileSet::Place> EntryFileSet::Find(raft::Index index) const {
   if (!indexes_.Contains(index.value())) return std::nullopt;
   raft::Index last(indexes_.NextRun(index.value())->last);
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
@@ -42,9 +42,9 @@ std::optional<StreamFileSet::Place> StreamFileSet::Find(raft::Index index) const
   return std::nullopt;
 }
 
-base::IntervalSet StreamFileSet::IndexesIn(const StreamFile& file) const {
+base::IntervalSet EntryFileSet::IndexesIn(const EntryFile& file) const {
   base::IntervalSet found;
-  for (const StreamFile& each : files_) {
+  for (const EntryFile& each : files_) {
     if (each == file) {
       found.InsertRange(each.first.value(), each.last.value());
     } else {
@@ -55,9 +55,9 @@ base::IntervalSet StreamFileSet::IndexesIn(const StreamFile& file) const {
   return found;
 }
 
-base::IntervalSet StreamFileSet::IndexesWithoutFile() const {
+base::IntervalSet EntryFileSet::IndexesWithoutFile() const {
   base::IntervalSet rest = indexes_;
-  for (const StreamFile& file : files_) rest.EraseRange(file.first.value(), file.last.value());
+  for (const EntryFile& file : files_) rest.EraseRange(file.first.value(), file.last.value());
   return rest;
 }
 

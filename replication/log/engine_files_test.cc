@@ -10,12 +10,12 @@
 namespace warren::log {
 namespace {
 
-class LogStreamFilesTest : public ::testing::Test {
+class LogEntryFilesTest : public ::testing::Test {
  protected:
   static constexpr uint64_t kStream = 7;
   static constexpr size_t kPayloadBytes = 2000;
 
-  LogStreamFilesTest() {
+  LogEntryFilesTest() {
     log_.config.memory_bytes = 0;
     WARREN_EXPECT_OK(log_.Open());
     WARREN_EXPECT_OK(log_.CreateStream(kStream));
@@ -36,11 +36,11 @@ class LogStreamFilesTest : public ::testing::Test {
   void KeepFrom(uint64_t first) { WARREN_EXPECT_OK(log_.Snapshot(kStream, SnapshotFrom(first))); }
   // Retires the segments with everything written so far.
   void Retire() {
-    log_.has_streams = false;  // The group that fills the segments is none.
+    log_.uses_files = false;  // The group that fills the segments is none.
     log_.WriteAll();
     log_.FillSegments(log_.config.segments_kept + 2);
     log_.MaintainAll();
-    log_.has_streams = true;
+    log_.uses_files = true;
   }
   void FillFiles() {
     AppendUpTo(60);
@@ -90,20 +90,20 @@ class LogStreamFilesTest : public ::testing::Test {
   uint64_t last_ = 1;
 };
 
-TEST_F(LogStreamFilesTest, EntriesAreWrittenOnceMoreAndNotToTheStore) {
+TEST_F(LogEntryFilesTest, EntriesAreWrittenOnceMoreAndNotToTheStore) {
   FillFiles();
   const LogStats stats = log_->GetStats();
   EXPECT_GT(Files().size(), 1u);
   EXPECT_EQ(stats.user_bytes_moved, 0u);
-  EXPECT_GT(stats.stream_bytes_written, 59 * kPayloadBytes);
-  EXPECT_LT(stats.stream_bytes_written, 59 * (kPayloadBytes + 60));
+  EXPECT_GT(stats.entry_file_bytes_written, 59 * kPayloadBytes);
+  EXPECT_LT(stats.entry_file_bytes_written, 59 * (kPayloadBytes + 60));
   WARREN_EXPECT_OK(ReadFrom(2));
   Restart();
   WARREN_EXPECT_OK(ReadFrom(2));
-  EXPECT_EQ(log_->GetStats().stream_bytes_on_disk, stats.stream_bytes_written);
+  EXPECT_EQ(log_->GetStats().entry_file_bytes_on_disk, stats.entry_file_bytes_written);
 }
 
-TEST_F(LogStreamFilesTest, FewBytesAndEntriesAboveTheSnapshotGoToTheStore) {
+TEST_F(LogEntryFilesTest, FewBytesAndEntriesAboveTheSnapshotGoToTheStore) {
   AppendUpTo(3, 100);
   KeepFrom(2);
   AppendUpTo(30, 100);
@@ -112,7 +112,7 @@ TEST_F(LogStreamFilesTest, FewBytesAndEntriesAboveTheSnapshotGoToTheStore) {
   WARREN_EXPECT_OK(ReadFrom(2, 100));
 }
 
-TEST_F(LogStreamFilesTest, FileIsRemovedWhenTheSnapshotWithoutItsEntriesIsDurable) {
+TEST_F(LogEntryFilesTest, FileIsRemovedWhenTheSnapshotWithoutItsEntriesIsDurable) {
   FillFiles();
   const size_t before = Files().size();
   KeepFrom(40);
@@ -128,18 +128,18 @@ TEST_F(LogStreamFilesTest, FileIsRemovedWhenTheSnapshotWithoutItsEntriesIsDurabl
   WARREN_EXPECT_OK(ReadFrom(40));
 }
 
-TEST_F(LogStreamFilesTest, DeletedStreamLeavesNoFiles) {
+TEST_F(LogEntryFilesTest, DeletedStreamLeavesNoFiles) {
   FillFiles();
   WARREN_EXPECT_OK(log_->Destroy(raft::GroupId(kStream), {}));
   log_.MaintainAll();
   EXPECT_THAT(Files(), ::testing::IsEmpty());
-  EXPECT_EQ(log_->GetStats().stream_bytes_on_disk, 0u);
+  EXPECT_EQ(log_->GetStats().entry_file_bytes_on_disk, 0u);
   Restart();  // The removal was not synced.
   log_.MaintainAll();
   EXPECT_THAT(Files(), ::testing::IsEmpty());
 }
 
-TEST_F(LogStreamFilesTest, MissingFileIsNoticedAtTheStart) {
+TEST_F(LogEntryFilesTest, MissingFileIsNoticedAtTheStart) {
   FillFiles();
   WARREN_EXPECT_OK(disk_.Remove(Files()[1]));
   WARREN_EXPECT_OK(log_.Open());
@@ -151,7 +151,7 @@ TEST_F(LogStreamFilesTest, MissingFileIsNoticedAtTheStart) {
   WARREN_EXPECT_OK(ReadFrom(2));
 }
 
-TEST_F(LogStreamFilesTest, MissingFileCountsAgainWhenItIsBack) {
+TEST_F(LogEntryFilesTest, MissingFileCountsAgainWhenItIsBack) {
   FillFiles();
   const std::string file = Files()[1];
   WARREN_EXPECT_OK(disk_.Rename(file, file + ".away"));
@@ -167,7 +167,7 @@ TEST_F(LogStreamFilesTest, MissingFileCountsAgainWhenItIsBack) {
 }
 
 // The replacements are in a segment the first time, and in the store the second time.
-TEST_F(LogStreamFilesTest, FileThatIsBackTakesThePlaceOfEmptyReplacements) {
+TEST_F(LogEntryFilesTest, FileThatIsBackTakesThePlaceOfEmptyReplacements) {
   FillFiles();
   const std::string file = Files()[1];
   for (const bool retires : {false, true}) {
@@ -185,7 +185,7 @@ TEST_F(LogStreamFilesTest, FileThatIsBackTakesThePlaceOfEmptyReplacements) {
   }
 }
 
-TEST_F(LogStreamFilesTest, OneReadFindsAllLossesOfATruncatedFile) {
+TEST_F(LogEntryFilesTest, OneReadFindsAllLossesOfATruncatedFile) {
   FillFiles();
   WARREN_EXPECT_OK(disk_.Cut(Files()[1], 3 * kPayloadBytes));
   EXPECT_THAT(ReadFrom(2), ::warren::testing::StatusIs(absl::StatusCode::kDataLoss,
@@ -195,7 +195,7 @@ TEST_F(LogStreamFilesTest, OneReadFindsAllLossesOfATruncatedFile) {
   WARREN_EXPECT_OK(ReadFrom(2));
 }
 
-TEST_F(LogStreamFilesTest, RestoredEntryReplacesTheDamagedOne) {
+TEST_F(LogEntryFilesTest, RestoredEntryReplacesTheDamagedOne) {
   FillFiles();
   for (const uint64_t offset : {5000u, 9000u}) {  // The second repair does not repeat the first.
     WARREN_EXPECT_OK(disk_.Flip(Files()[0], offset, 1));
@@ -208,7 +208,7 @@ TEST_F(LogStreamFilesTest, RestoredEntryReplacesTheDamagedOne) {
   }
 }
 
-TEST_F(LogStreamFilesTest, CompletelyReplacedFileIsRemoved) {
+TEST_F(LogEntryFilesTest, CompletelyReplacedFileIsRemoved) {
   FillFiles();
   const std::string damaged = Files()[1];
   WARREN_EXPECT_OK(disk_.Cut(damaged, 0));
@@ -219,7 +219,7 @@ TEST_F(LogStreamFilesTest, CompletelyReplacedFileIsRemoved) {
   WARREN_EXPECT_OK(ReadFrom(2));
 }
 
-TEST_F(LogStreamFilesTest, EntriesOfAnInstalledSnapshotMayArriveInAnyOrder) {
+TEST_F(LogEntryFilesTest, EntriesOfAnInstalledSnapshotMayArriveInAnyOrder) {
   last_ = 41;
   Write install = log_.MakeWrite(kStream);
   install.install = SnapshotFrom(2);
@@ -235,7 +235,7 @@ TEST_F(LogStreamFilesTest, EntriesOfAnInstalledSnapshotMayArriveInAnyOrder) {
   WARREN_EXPECT_OK(ReadFrom(2));
 }
 
-TEST_F(LogStreamFilesTest, RetirementContinuesAfterTheDiskWasFull) {
+TEST_F(LogEntryFilesTest, RetirementContinuesAfterTheDiskWasFull) {
   AppendUpTo(60);
   KeepFrom(2);
   disk_.FailNext(DiskOperation::kWrite, absl::ResourceExhaustedError("full"), "/streams/");
@@ -245,13 +245,13 @@ TEST_F(LogStreamFilesTest, RetirementContinuesAfterTheDiskWasFull) {
     log_.clock.Advance(absl::Seconds(2));
   }
   WARREN_EXPECT_OK(log_->failure());
-  EXPECT_LT(log_->GetStats().stream_bytes_written, 59 * (kPayloadBytes + 60));
-  EXPECT_GT(log_->GetStats().stream_bytes_written, 59 * kPayloadBytes);
+  EXPECT_LT(log_->GetStats().entry_file_bytes_written, 59 * (kPayloadBytes + 60));
+  EXPECT_GT(log_->GetStats().entry_file_bytes_written, 59 * kPayloadBytes);
   Restart();
   WARREN_EXPECT_OK(ReadFrom(2));
 }
 
-TEST_F(LogStreamFilesTest, NeighbouringFramesAreReadTogether) {
+TEST_F(LogEntryFilesTest, NeighbouringFramesAreReadTogether) {
   AppendUpTo(11, 100);
   const uint64_t before = disk_.CountOf(DiskOperation::kRead);
   WARREN_EXPECT_OK(ReadFrom(2, 100));

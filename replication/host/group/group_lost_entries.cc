@@ -1,5 +1,4 @@
-// Group: entries of a stream that no member has any more. The state of a stream does not depend on
-// the entries below its snapshot, so entries without a payload replace them. Consumers skip those.
+// Group: entries that no member has any more. See GroupTraits::continues_after_lost_entries.
 #include <utility>
 #include <vector>
 
@@ -12,9 +11,9 @@ constexpr uint64_t kReplacementsPerPassMax = 65'536;
 
 }  // namespace
 
-// Learners of a stream get their entries from its voters, so they cannot repair the only one.
-bool Group::IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self) {
-  return kind == GroupKind::kStream && members.AllVoters() == raft::NodeSet{self};
+// Learners get their entries from the voters, so they cannot repair the only one.
+bool Group::ReplacesLostEntriesAlone(const raft::Membership& members) const {
+  return traits_.continues_after_lost_entries && members.AllVoters() == raft::NodeSet{self()};
 }
 
 // May also hold for the first entry of a group's first leader.
@@ -22,19 +21,20 @@ bool Group::IsReplacement(const raft::Entry& entry) {
   return entry.payload.empty() && entry.time == raft::LogTime();
 }
 
-bool Group::HoldsStream() const {
-  if (installing_ != nullptr) return KindOfState(installing_->state) == GroupKind::kStream;
-  if (machine_ != nullptr) return kind_ == GroupKind::kStream;
+bool Group::MayReplaceLostEntries() const {
+  if (installing_ != nullptr) return TraitsOf(machines_, *installing_).continues_after_lost_entries;
+  if (machine_ != nullptr) return traits_.continues_after_lost_entries;
   const auto found = ports_->log().Describe(id_);
   return found.ok() && found->snapshot != nullptr &&
-         KindOfState(found->snapshot->state) == GroupKind::kStream;
+         TraitsOf(machines_, *found->snapshot).continues_after_lost_entries;
 }
 
 // Needs an answer of each member, however long that takes: a silent one may have the only copy.
 // Earlier versions give the same answer if they have no replica, or if a read fails only once.
-void Group::MaybeSkipLostChunks() {
+void Group::MaybeSkipLostEntries() {
   if (fetcher_ == nullptr || !fault_.ok() || writes_.IsStuck() || installs_under_way_ > 0) return;
-  if (fetcher_->under_way() > 0 || protocol() < kProtocolUpgradingMachines || !HoldsStream())
+  if (fetcher_->under_way() > 0 || protocol() < kProtocolUpgradingMachines ||
+      !MayReplaceLostEntries())
     return;
   raft::NodeSet others = installing_ != nullptr ? installing_->membership.AllMembers() : Members();
   others.Erase(self());
@@ -53,10 +53,10 @@ void Group::MaybeSkipLostChunks() {
   needed.IntersectWith(found->live);
   lost.Subtract(needed);
   fetcher_->OnStored(lost);
-  ReplaceLostChunks(needed, found->terms);
+  ReplaceLostEntries(needed, found->terms);
 }
 
-void Group::ReplaceLostChunks(const base::IntervalSet& indexes, const raft::TermRuns& terms) {
+void Group::ReplaceLostEntries(const base::IntervalSet& indexes, const raft::TermRuns& terms) {
   if (indexes.empty()) return;
   Log().Error(
       "group.entries_lost",
