@@ -8,9 +8,11 @@ warren_library(
     group/fetch_message.cc
     group/fetcher.cc
     removed_groups.cc
+    group/election_timing.cc
     group/group.cc
     group/group_elections.cc
-    group/group_kinds.cc group/group_lost_entries.cc
+    group/group_kinds.cc
+    group/group_lost_entries.cc
     group/group_members.cc
     group/group_move.cc
     group/group_output.cc
@@ -65,4 +67,12 @@ warren_test(
     threads/liveness_monitor_test.cc
     shard/work_list_test.cc
     group/write_queue_test.cc
+    group/commit_lag_test.cc
+    group/election_timing_test.cc
+    group/leadership_test.cc
+    group/pending_reads_test.cc
+    group/promotions_test.cc
+    group/sent_snapshots_test.cc
+    group/served_fetch_test.cc
+    group/snapshot_schedule_test.cc
   DEPS warren::host warren::log_testing warren::test_support)

@@ -29,10 +29,6 @@ uint64_t NonceOf(GroupId group, const GroupPorts& ports) {
   return base::Rng(now, SeedOf(group, ports.self(), ports.incarnation())).Next() >> 22 | 1;
 }
 
-// A snapshot is sent again after this multiple of fetch_timeout, which doubles each time.
-constexpr int kSnapshotTimeout = 5;
-constexpr uint32_t kSnapshotDoublingsMax = 8;
-
 // Makes the sender ask another member at once.
 Reply NotReadyReply(const Request& request, NodeId leader) {
   return {.id = request.id,
@@ -49,10 +45,9 @@ Group::Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const Mac
     : id_(id),
       config_(config),
       ports_(ports),
-      nonce_(NonceOf(id, *ports)),
       machines_(machines),
-      bug_(bug),
-      output_(ports->output()) {}
+      nonce_(NonceOf(id, *ports)),
+      bug_(bug) {}
 
 Group::~Group() = default;
 
@@ -64,8 +59,8 @@ absl::StatusOr<std::unique_ptr<Group>> Group::Begin(const GroupSpec& spec,
   std::unique_ptr<Group> group(new Group(spec.group, config, ports, machines, bug));
   raft::Recovered first = FirstOf(spec, ports->incarnation());
   WARREN_RETURN_IF_ERROR(group->RestoreMachine(first.snapshot));
-  group->durability_ = spec.durability;
   if (spec.durability == Durability::kInMemory) {
+    group->storage_ = Storage::kInMemory;
     WARREN_RETURN_IF_ERROR(ports->log().CreateInMemory(spec.group, first, {}));
   } else {
     WARREN_RETURN_IF_ERROR(ports->log().Create(spec.group, first, {}));
@@ -114,14 +109,14 @@ absl::StatusOr<base::IntervalSet> Group::StillNeeded(const log::RecoveredGroup& 
   if (!below) return found.missing;
   WARREN_RETURN_IF_ERROR(RestoreMachine(found.snapshot));
   const raft::Index last = std::min(found.hard_state.commit, found.last.index);
-  for (raft::Index next = applied_.id.index + 1; next <= last; next = applied_.id.index + 1) {
+  for (raft::Index next = applied_.index() + 1; next <= last; next = applied_.index() + 1) {
     const auto entries = ports_->log().Read(id_, next, last, kReplayBytesPerRead);
     if (!entries.ok()) return found.missing;
     for (const raft::Entry& entry : *entries) {
       const bool is_command = entry.type == raft::EntryType::kNormal && !entry.payload.empty();
       const absl::Status applied = is_command ? ApplyToMachine(entry) : absl::OkStatus();
       if (!applied.ok()) return applied;
-      applied_ = entry.Head();
+      applied_.Pass(entry);
     }
   }
   base::IntervalSet needed;
@@ -142,7 +137,6 @@ absl::Status Group::StartCore(raft::Recovered recovered) {
                           absl::StrCat("group ", id_.value()));
   core_.emplace(std::move(core));
   if (traits_.announces_commits) core_->SendCommitsAtOnce();
-  role_ = core_->role();
   ports_->Touch(id_);
   return absl::OkStatus();
 }
@@ -189,21 +183,11 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   WARREN_RETURN_IF_ERROR(machine_->Restore(sealed.state()), absl::StrCat("group ", id_.value()));
   WARREN_RETURN_IF_ERROR(RestoreResults(sealed.results.view()),
                          absl::StrCat("group ", id_.value()));
-  protocol_ = sealed.protocol;
-  copy_version_ = sealed.copy_version;
-  entry_sizes_ = sealed.entry_sizes;
-  entry_bytes_at_snapshot_ = entry_sizes_.bytes();
-  legacy_.reset();
-  if (!sealed.legacy.empty())
-    legacy_ =
-        std::make_unique<std::pair<raft::Index, base::Bytes>>(sealed.legacy_index, sealed.legacy);
-  applied_ = snapshot->last;
-  history_ = sealed.history.empty() ? History(applied_.id.index) : sealed.history;
-  terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;
-  snapshot_at_ = applied_.id.index;
-  live_at_snapshot_ = machine_->LiveBytes();
-  recent_.Clear();
-  recent_bytes_ = bytes_since_snapshot_ = 0;
+  succession_.set_copy_version(sealed.copy_version);
+  succession_.SetLegacy({.index = sealed.legacy_index, .bytes = sealed.legacy});
+  applied_.Restore(*snapshot, sealed);
+  snapshots_.OnRestored(Position(), machine_->LiveBytes());
+  cached_.Clear();
   return absl::OkStatus();
 }
 
@@ -211,8 +195,7 @@ void Group::Fail(const absl::Status& why) {
   if (!fault_.ok()) return;
   fault_ = why;
   Log().Error("group.failed", {{"why", why.ToString()}});
-  if (leading_ && machine_ != nullptr) machine_->StopLeading(NodeId());
-  leading_ = false;
+  if (lead_.StopServing() && machine_ != nullptr) machine_->StopLeading(NodeId());
   if (gate_ != nullptr) gate_->EndTerm();
   StopFetching();
 }
@@ -246,16 +229,16 @@ void Group::OnToLeader(NodeId from, SessionMessage message) {
       (!request->ticket.IsNone() || std::holds_alternative<GetTicket>(request->what))) {
     return OnTicketRequest(from, std::move(*request));
   }
-  if (leading_ && request != nullptr && AnswerWithoutMachine(from, *request)) return;
+  if (lead_.serves() && request != nullptr && AnswerWithoutMachine(from, *request)) return;
   machine_->OnMessage(from, leader(), std::move(message));
 }
 
 bool Group::MayLeave(const GroupMembers& members) const {
   const bool is_member =
       std::find(members.nodes.begin(), members.nodes.end(), self()) != members.nodes.end();
-  const bool is_idle = writes_.empty() && serving_.empty() && loads_.empty() &&
-                       machine_reads_.empty() && installs_under_way_ == 0;
-  if (is_member || !members.settled || leading_ || !is_idle) return false;
+  const bool is_idle =
+      writes_.empty() && serving_.empty() && reads_.empty() && !repair_.IsStoringInstall();
+  if (is_member || !members.settled || lead_.serves() || !is_idle) return false;
   if (!core_.has_value()) return true;  // It waits for entries that no member needs to send.
   // Newer entries come from a leader that has added this node again after the answer.
   const raft::EntryId last = core_->last();
@@ -263,28 +246,24 @@ bool Group::MayLeave(const GroupMembers& members) const {
 }
 
 void Group::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
-  if (fetcher_ != nullptr && news != NodeNews::kTrusted) {
-    ChangeFetcher([node](Fetcher& fetcher) { fetcher.OnNodeLost(node); });
+  if (repair_.fetcher() != nullptr && news != NodeNews::kTrusted) {
+    repair_.Change(ports_->fetch_budget(), [node](Fetcher& fetcher) { fetcher.OnNodeLost(node); });
   }
-  if (fetcher_ != nullptr) ports_->Touch(id_);
+  if (repair_.fetcher() != nullptr) ports_->Touch(id_);
   if (!IsRunning()) return;
   ports_->Touch(id_);
-  if (news == NodeNews::kTrusted && leader() == node && std::exchange(suspected_, false)) {
+  if (news == NodeNews::kTrusted && leader() == node && elections_.TrustLeader()) {
     Step(raft::LeaderTrusted{});
   }
   if (core_->role().role == raft::Role::kLeader && news != NodeNews::kTrusted) {
     Step(raft::PeerUnreachable{node});
-    std::erase_if(sent_snapshots_, [this, node](const SentSnapshot& sent) {
-      if (sent.peer != node) return false;
-      Step(raft::SnapshotReport{.peer = node, .delivered = false});
-      return true;
-    });
+    if (sent_snapshots_.Remove(node)) Step(raft::SnapshotReport{.peer = node, .delivered = false});
   }
-  if (leading_) machine_->OnNode(node, news, incarnation);
+  if (lead_.serves()) machine_->OnNode(node, news, incarnation);
 }
 
 void Group::WantSnapshot() {
-  wants_snapshot_ = true;
+  snapshots_.Want();
   ports_->Touch(id_);
 }
 
@@ -294,43 +273,37 @@ void Group::Tick() {
   if (base::IsPlanted<HostBug::kLastCommitNeverSent>(bug_) && idle) return;
   ports_->Touch(id_);
   const base::MonotonicTime now = ports_->clock().Now();
-  if (++skipped_ticks_ >= TicksPerCoreTick(now) && now >= transfer_until_) TickCore();
-  WatchAmnesia();
+  TickElections(now);
   WatchMembers(now);
   RepeatEagerCampaign();
   EndLateSnapshots(now);
 }
 
-// A member acknowledges a snapshot only when it has fetched all entries, which can take any time.
 void Group::EndLateSnapshots(base::MonotonicTime now) {
-  const absl::Duration timeout = config_.fetch_timeout * (kSnapshotTimeout << snapshot_timeouts_);
-  bool is_late = false;
-  std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
-    if (now - sent.at < timeout) return false;
+  bool is_needed = false;
+  for (const NodeId late : sent_snapshots_.TakeLate(now, config_.fetch_timeout)) {
     for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
-      is_late |= peer.node == sent.peer && peer.progress.state == raft::ProgressState::kSnapshot;
+      is_needed |= peer.node == late && peer.progress.state == raft::ProgressState::kSnapshot;
     }
-    Step(raft::SnapshotReport{.peer = sent.peer, .delivered = false});
-    return true;
-  });
-  if (is_late) snapshot_timeouts_ = std::min(snapshot_timeouts_ + 1, kSnapshotDoublingsMax);
+    Step(raft::SnapshotReport{.peer = late, .delivered = false});
+  }
+  if (is_needed) sent_snapshots_.DoubleTimeout();
 }
 
 void Group::OnDeadline() {
-  if (!leading_) return;
+  if (!lead_.serves()) return;
   ports_->Touch(id_);
   machine_->OnDeadline();
 }
 
-void Group::OnReach(const raft::NodeSet& reached) {
-  reached_ = reached;
+void Group::OnReach() {
   if (!IsRunning()) return;
+  const raft::NodeSet& reached = ports_->reached();
   const raft::Membership& members = core_->membership();
   const auto vote = [&reached](NodeId node) { return std::optional<bool>(reached.Contains(node)); };
   const bool quorum =
       raft::JointCountVotes(members.voters, members.outgoing, vote) == raft::VoteResult::kWon;
-  if (quorum_ == quorum) return;
-  quorum_ = quorum;
+  if (!elections_.ChangeQuorum(quorum)) return;
   ports_->Touch(id_);
   Step(raft::QuorumReachable{quorum});
 }
@@ -343,15 +316,7 @@ void Group::StartRead(raft::ReadId id) {
   Step(raft::ReadRequest{id});
 }
 
-raft::ReadId Group::TakeReadyRead() {
-  raft::ReadId latest;
-  std::erase_if(confirmed_reads_, [&](const raft::ReadReady& read) {
-    if (read.index > applied_.id.index) return false;
-    latest = std::max(latest, read.id);
-    return true;
-  });
-  return latest;
-}
+raft::ReadId Group::TakeReadyRead() { return reads_.TakeReady(applied_.index()); }
 
 // ---- State
 
@@ -367,21 +332,21 @@ raft::NodeSet Group::Members() const {
 bool Group::WantsTick() const { return IsRunning() && (core_->WantsTick() || MustHandOver()); }
 
 std::optional<raft::LogTime> Group::NextDeadline() const {
-  return leading_ ? machine_->NextDeadline() : std::nullopt;
+  return lead_.serves() ? machine_->NextDeadline() : std::nullopt;
 }
 
 GroupView Group::View() const {
   GroupView view;
   view.group = id_;
-  view.durability = durability_;
-  view.whole = fetcher_ == nullptr;
-  if (fetcher_ != nullptr) view.missing = fetcher_->missing();
-  view.leads = leading_;
+  view.durability = durability();
+  view.whole = repair_.fetcher() == nullptr;
+  if (repair_.fetcher() != nullptr) view.missing = repair_.fetcher()->missing();
+  view.leads = lead_.serves();
   if (core_.has_value()) {
     view.core = core_->GetStatus();
     // The core learns of a new learner only when its entry is applied.
-    for (const NodeId node : to_promote_) {
-      if (leading_ && !view.core->membership.Contains(node))
+    for (const NodeId node : promotions_.learners()) {
+      if (lead_.serves() && !view.core->membership.Contains(node))
         view.core->peers.push_back({.node = node, .progress = {}});
     }
   }
@@ -391,7 +356,7 @@ GroupView Group::View() const {
 
 // ---- GroupHandle, for the machine
 
-bool Group::HasRoom() const { return durability_ == Durability::kInMemory || ports_->HasRoom(); }
+bool Group::HasRoom() const { return durability() == Durability::kInMemory || ports_->HasRoom(); }
 
 raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
@@ -408,16 +373,13 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   const base::MonotonicTime now = ports_->clock().Now();
   const raft::LogTime time = base::IsPlanted<HostBug::kWallClockInLog>(bug_)
                                  ? WallTime()
-                                 : log_clock_.Stamp(now, ports_->ClusterTime());
+                                 : lead_.clock().Stamp(now, ports_->ClusterTime());
   const raft::StepResult result =
       Step(raft::Propose{.payloads = bytes, .clock = time, .crcs = crcs});
   if (gate_ != nullptr && gate_->IsWaitingForMachine() && result.outcome == raft::Outcome::kDone) {
     for (const SealedPayload& payload : payloads) gate_->OnProposed(TicketIn(payload.bytes));
   }
-  const bool is_timed = timed_.index != raft::Index();
-  if (!is_timed && result.outcome == raft::Outcome::kDone) {
-    timed_ = {.index = result.first.index, .proposed = now};
-  }
+  if (result.outcome == raft::Outcome::kDone) lead_.OnProposed(result.first.index, now);
   return result;
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,20 +13,27 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-#include "base/callback.h"
-#include "base/containers/ring.h"
 #include "base/logging/logger.h"
 #include "base/monotonic_time.h"
 #include "raft/core/core.h"
 #include "raft/output.h"
 #include "replication/host/config.h"
 #include "replication/host/entry_sizes.h"
-#include "replication/host/group/election_back_off.h"
-#include "replication/host/group/fetcher.h"
+#include "replication/host/group/applied_log.h"
+#include "replication/host/group/cached_entries.h"
+#include "replication/host/group/commit_lag.h"
+#include "replication/host/group/election_timing.h"
 #include "replication/host/group/group_ports.h"
-#include "replication/host/group/log_clock.h"
+#include "replication/host/group/leadership.h"
+#include "replication/host/group/pending_reads.h"
+#include "replication/host/group/promotions.h"
+#include "replication/host/group/repair.h"
 #include "replication/host/group/request_gate.h"
+#include "replication/host/group/sent_snapshots.h"
+#include "replication/host/group/served_fetch.h"
+#include "replication/host/group/snapshot_schedule.h"
 #include "replication/host/group/stall_watch.h"
+#include "replication/host/group/succession.h"
 #include "replication/host/group/write_queue.h"
 #include "replication/host/group_spec.h"
 #include "replication/host/machine_kinds.h"
@@ -98,8 +104,7 @@ class Group final : public GroupHandle {
   void Tick();
   void OnDeadline();
 
-  // The nodes that acknowledge this node's heartbeats, including this node.
-  void OnReach(const raft::NodeSet& reached);
+  void OnReach();  // GroupPorts::reached() has changed.
   // Starts an election if this replica is the group's only voter.
   void LeadIfAlone();
   // Starts an election if the group has no leader and this replica is a voter.
@@ -158,23 +163,27 @@ class Group final : public GroupHandle {
   // Valid if machine() is not null.
   GroupKind kind() const { return kind_; }
   const GroupTraits& traits() const { return traits_; }
-  Durability durability() const { return durability_; }
+  Durability durability() const {
+    return storage_ == Storage::kInMemory ? Durability::kInMemory : Durability::kOnDisk;
+  }
   // According to the local log; also available while mending.
   raft::NodeSet Members() const override;
   bool IsStalled(NodeId node) const override { return ports_->connectivity().IsStalled(node); }
-  bool leads() const { return leading_; }
-  const raft::EntryHead& last_applied() const { return applied_; }
+  bool leads() const { return lead_.serves(); }
+  const raft::EntryHead& last_applied() const { return applied_.last(); }
   // Known from the first entry that the machine may have to read, up to last_applied().
-  std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
+  std::optional<raft::Term> TermAt(raft::Index index) const {
+    return applied_.terms().TermAt(index);
+  }
   // Up to last_applied(). During StateMachine::Apply(), it includes that entry.
-  const History& history() const { return history_; }
+  const History& history() const { return applied_.history(); }
   // See GroupTraits::tracks_entry_sizes. Snapshots lower the bound, and the caller may do so in
   // between. Entries from snapshots before kProtocolTenants are missing.
-  EntrySizes& entry_sizes() { return entry_sizes_; }
+  EntrySizes& entry_sizes() { return applied_.sizes(); }
   // The highest Ticket::version of the applied requests.
   uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
   // The time from proposing to applying a recent entry, measured while this member led.
-  absl::Duration commit_time() const { return commit_time_; }
+  absl::Duration commit_time() const { return lead_.commit_time(); }
   // The members that do not catch up, or whose disks hang; empty unless this replica leads.
   raft::NodeSet stalled() const;
   // Returns whether the node's disk hangs, and a majority of the voters has much faster ones. The
@@ -193,12 +202,10 @@ class Group final : public GroupHandle {
   bool IsRunning() const { return core_.has_value() && fault_.ok(); }
   // Returns false while this replica is mending or installs a snapshot. The repair of a running
   // replica does not count: only reads of the damaged entries wait for it.
-  bool IsComplete() const {
-    return core_.has_value() && installing_ == nullptr && installs_under_way_ == 0;
-  }
+  bool IsComplete() const { return core_.has_value() && !repair_.IsInstalling(); }
   // The entries that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
-  const base::IntervalSet& lost() const { return lost_; }
+  const base::IntervalSet& lost() const { return repair_.lost(); }
   // Returns the entries that were lost, and whose file was back at the start of this node.
   base::IntervalSet ReturnedEntries() const;
   bool IsRemoved() const { return removed_; }
@@ -220,11 +227,13 @@ class Group final : public GroupHandle {
   // entry if that is later.
   raft::StepResult ProposeAt(const SealedPayload& payload, raft::LogTime time);
   void Read(uint64_t tag, std::vector<raft::Index> indexes) override;
-  uint64_t EntryBytesMax(raft::Index index) const override { return entry_sizes_.BoundOf(index); }
+  uint64_t EntryBytesMax(raft::Index index) const override {
+    return applied_.sizes().BoundOf(index);
+  }
   // Like Read(), for consecutive entries: at least one, and about `bytes_max` bytes at most.
   void ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max);
   // The same for any caller. `done` is not called if the group fails or is destroyed before.
-  using ReadFn = base::Callback<void(absl::StatusOr<std::vector<raft::Entry>>)>;
+  using ReadFn = PendingReads::DoneFn;
   void ReadRange(raft::Index first, raft::Index last, size_t bytes_max, ReadFn done);
   void Send(NodeId to, ShardNo shard, SessionMessage message) override;
   void Removed() override { removed_ = true; }
@@ -254,16 +263,14 @@ class Group final : public GroupHandle {
   void EndLateSnapshots(base::MonotonicTime now);
   raft::LogTime WallTime() const;
   bool HasRoom() const;
-  void StartLogClock();
 
   // group_members.cc: changes of members, and recovery by an operator.
   void MaybePromote();
   bool PreventsElections(const raft::ConfigChange& change) const;
-  void WatchAmnesia();
   void WatchMembers(base::MonotonicTime now);
 
   // group_move.cc: from memory to disk.
-  enum class Move : uint8_t { kNone, kBetweenWrites, kWriting };
+  enum class Storage : uint8_t { kInMemory, kMovingBetweenWrites, kMovingWrite, kOnDisk };
   absl::Status BeginMove();
   absl::Status ContinueMove();
 
@@ -292,7 +299,6 @@ class Group final : public GroupHandle {
   void ReceiveWhileStalled(const raft::Message& message);
   void AnnounceCommit();
   void OnCommitAnnounced(const raft::Message& message);
-  bool LacksAnnounced() const;
   void AskForCommitted();
   void OnCommittedFetched(FetchAnswer answer);
   bool CanReplaceUnwritten() const;
@@ -301,19 +307,19 @@ class Group final : public GroupHandle {
   void ReplaceUnwritten(const raft::SnapshotRef& snapshot);
 
   // group_elections.cc: when a member stands for election.
-  uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
-  void TickCore();
+  void TickElections(base::MonotonicTime now);
   void RepeatEagerCampaign();
+  bool IsLeaderless() const { return core_->leader().IsNone() || elections_.is_leader_suspected(); }
   void CampaignIfAhead(const raft::Message& message);
 
   // group_output.cc: execution of the core's outputs.
   void Leave();
-  void Perform();
-  void Store();
+  void Perform(raft::Output& output);
+  void OnRole(const raft::RoleState& role);
+  void Store(raft::Output& output);
   std::vector<std::vector<raft::Entry>> CutToSize(std::vector<raft::Entry> entries) const;
-  void SendNow();
   void Post(raft::Message& message);
-  void Apply();
+  void Apply(std::span<const raft::Entry> entries);
   absl::Status ApplyToMachine(const raft::Entry& entry);
   void ApplyConfig(const raft::Entry& entry);
   void Submit();
@@ -323,14 +329,15 @@ class Group final : public GroupHandle {
 
   // group_upkeep.cc: snapshots, memory and missing entries.
   void MaybeSnapshot();
-  bool HoldsMuchDead() const;
+  SnapshotSchedule::Position Position() const {
+    return {.applied = applied_.index(), .entry_bytes = applied_.sizes().bytes()};
+  }
   raft::SnapshotRef TakeSnapshot();  // Returns null if the state is too large.
   void StoreSnapshot(raft::SnapshotRef snapshot);
   void TrimMemory();
   void StartFetching(base::IntervalSet missing);
-  void StopFetching();
+  void StopFetching() { repair_.Stop(ports_->fetch_budget()); }
   void PollFetches();
-  void ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change);
   void OnNothingMissing();
   void RepeatFailedReads();
   void MaybeAcceptLoss();
@@ -338,6 +345,8 @@ class Group final : public GroupHandle {
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void AnswerFetch(uint64_t number);
+  void ReadLog(uint64_t number, const PendingReads::Own& read);
+  void ReadLog(uint64_t number, const raft::LoadRequest& load);
   void OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Entry>>& entries);
   bool Repairs(uint64_t number, const absl::Status& status);
@@ -354,125 +363,36 @@ class Group final : public GroupHandle {
   const GroupId id_;
   const GroupConfig& config_;
   GroupPorts* const ports_;
-  const uint64_t nonce_;
   const MachineKinds& machines_;
+  const uint64_t nonce_;
   const HostBug bug_;
-
-  std::optional<raft::Core> core_;
-  // Shared by all groups of the shard; contains data of this group only during Pump().
-  raft::Output& output_;
-  std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
   GroupKind kind_ = {};
   GroupTraits traits_;
-  std::unique_ptr<std::pair<GroupKind, std::string>> successor_;  // Only during Apply().
-  std::unique_ptr<std::pair<raft::Index, base::Bytes>> legacy_;
-  uint64_t copy_version_ = 0;    // The highest BecomeCopy::version that was applied.
-  raft::Term copy_proposed_in_;  // Until such an entry is applied.
-  Durability durability_ = Durability::kOnDisk;
-  Move move_ = Move::kNone;
-  uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
-  raft::EntryHead applied_;  // The last entry that the machine has applied.
-  raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.
-  History history_;
-  EntrySizes entry_sizes_;
-  absl::Status fault_;
+  Storage storage_ = Storage::kOnDisk;
   bool removed_ = false;
+  absl::Status fault_;
 
-  std::unique_ptr<RequestGate> gate_;  // Null until the group has seen a ticket.
+  std::optional<raft::Core> core_;
+  std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
+  std::unique_ptr<RequestGate> gate_;      // Null until the group has seen a ticket.
+  Succession succession_;
 
+  // The log.
   WriteQueue writes_;
-  std::unique_ptr<Fetcher> fetcher_;     // Null if nothing is missing.
-  base::MonotonicTime report_fetch_at_;  // When its progress is logged next.
-  base::IntervalSet lost_;
-  raft::SnapshotRef installing_;     // Stored, but still incomplete.
-  uint32_t installs_under_way_ = 0;  // Not stored yet.
-  struct PendingFetch {              // A request of another member; its entries are being read.
-    NodeId from;
-    uint64_t bytes_max = 0;
-    size_t bytes = 0;
-    base::MonotonicTime answer_by;
-    FetchAnswer answer;
-    base::IntervalSet unread;
-  };
-  std::map<uint64_t, PendingFetch> serving_;
-  std::map<uint64_t, raft::LoadRequest> loads_;
-  struct MachineRead {
-    uint64_t tag = 0;
-    std::vector<raft::Index> indexes;  // For a range: its first and last entry.
-    std::optional<size_t> bytes_max;   // Set for a range.
-    ReadFn done = nullptr;             // Null: the result is for the machine.
-  };
-  void StartMachineRead(uint64_t number, const MachineRead& read);
-  std::map<uint64_t, MachineRead> machine_reads_;
-  // Reads of both kinds that failed; repeated when missing entries have arrived.
-  std::vector<uint64_t> after_repair_;
-  uint64_t next_read_ = 1;
-  std::vector<raft::ReadReady> confirmed_reads_;  // Until TakeReadyRead() returns them.
+  PendingReads reads_;
+  AppliedLog applied_;
+  CachedEntries cached_;
+  SnapshotSchedule snapshots_;
+  Repair repair_;
+  std::map<uint64_t, ServedFetch> serving_;  // By the number of their reads.
+  std::unique_ptr<CommitLag> lag_;           // Null unless the disk has hung.
 
-  LogClock log_clock_;  // Used while this replica leads.
-  struct TimedEntry {
-    raft::Index index;  // 0: none is being timed.
-    base::MonotonicTime proposed;
-  };
-  TimedEntry timed_;
-  absl::Duration commit_time_;
-  raft::RoleState role_;
-  bool leading_ = false;    // The machine has been told that this replica leads.
-  raft::Term lead_term_;    // The last term in which this replica led.
-  raft::Index lead_from_;   // The machine serves clients when it has applied this entry.
-  bool suspected_ = false;  // The leader is suspected.
-  bool has_known_leader_ = false;
-  bool has_lost_leader_ = false;  // It campaigns, and not because a leader has asked it to.
-  // Remaining ticks with a short election timeout, if this replica is first in line to lead.
-  uint32_t eager_ticks_ = 0;
-  ElectionBackOff back_off_;
-  uint32_t skipped_ticks_ = 0;
-  base::MonotonicTime transfer_until_;  // A transfer of the leadership does not time out before.
+  // The role.
+  ElectionTiming elections_;
+  Leadership lead_;
+  Promotions promotions_;
+  SentSnapshots sent_snapshots_;
   StallWatch stall_watch_;
-  base::MonotonicTime watch_members_at_;
-  // See GroupTraits::follows_without_disk.
-  struct Lag {
-    NodeId source;
-    raft::Index commit;         // As the source has announced it,
-    raft::Term term;            // in this term.
-    raft::Index applied;        // This replica's position,
-    base::MonotonicTime since;  // and when it has got there.
-    uint64_t request = 0;       // The number of the last fetch.
-    base::MonotonicTime ask_at;
-    bool is_outdated = false;
-  };
-  std::unique_ptr<Lag> lag_;
-  struct LeaderlessAmnesia {
-    base::MonotonicTime since;
-    bool is_reported = false;
-  };
-  std::optional<LeaderlessAmnesia> leaderless_amnesia_;
-  std::optional<bool> quorum_;  // The last value passed to the core.
-  raft::NodeSet reached_;
-  raft::NodeSet to_promote_;  // Learners that will become voters.
-  size_t voters_max_ = SIZE_MAX;
-  size_t voters_min_ = 0;
-  struct SentSnapshot {
-    NodeId peer;
-    base::MonotonicTime at;
-  };
-  std::vector<SentSnapshot> sent_snapshots_;  // At most one for each peer.
-  uint32_t snapshot_timeouts_ = 0;            // Since all members were last up to date.
-
-  struct Recent {  // Sizes of applied entries, for managing memory and snapshots.
-    raft::Index index;
-    size_t bytes = 0;
-  };
-  base::Ring<Recent> recent_;
-  size_t recent_bytes_ = 0;
-  raft::Index snapshot_at_;               // The latest snapshot, durable or being written.
-  size_t bytes_since_snapshot_ = 0;       // Bytes applied since then.
-  size_t state_bytes_ = 0;                // Size of the latest snapshot's state.
-  uint64_t live_at_snapshot_ = 0;         // Live bytes at that time.
-  uint64_t entry_bytes_at_snapshot_ = 0;  // Of entry_sizes_ at that time.
-  // Whether StateMachine::HasClaims() was true at that time; for a group in memory.
-  bool claims_at_snapshot_ = false;
-  bool wants_snapshot_ = false;  // Take a snapshot regardless of the limits.
 };
 
 }  // namespace warren::replication

@@ -11,23 +11,21 @@
 namespace warren::replication {
 
 void Group::Become(GroupKind kind, std::string state, base::Bytes legacy) {
-  successor_ = std::make_unique<std::pair<GroupKind, std::string>>(kind, std::move(state));
-  legacy_.reset();
-  if (legacy.empty()) return;
-  legacy_ = std::make_unique<std::pair<raft::Index, base::Bytes>>(applied_.id.index + 1,
-                                                                  std::move(legacy));
+  succession_.SetSuccessor({.kind = kind, .state = std::move(state)});
+  succession_.SetLegacy({.index = applied_.index() + 1, .bytes = std::move(legacy)});
 }
 
 base::Bytes Group::LegacyAt(raft::Index index) const {
-  return legacy_ != nullptr && legacy_->first == index ? legacy_->second : base::Bytes();
+  const Succession::Legacy* const legacy = succession_.legacy();
+  return legacy != nullptr && legacy->index == index ? legacy->bytes : base::Bytes();
 }
 
 // RESOURCE_EXHAUSTED makes the sender ask again.
 absl::Status Group::OnBecomeCopy(const BecomeCopy& request) {
-  if (!CanBeCopy() || durability_ != Durability::kOnDisk)
+  if (!CanBeCopy() || durability() != Durability::kOnDisk)
     return absl::InvalidArgumentError("the group is in memory, or its kind has no copies");
-  if (request.version <= copy_version_) return absl::OkStatus();
-  if (copy_proposed_in_ != core_->term()) {
+  if (request.version <= succession_.copy_version()) return absl::OkStatus();
+  if (!succession_.IsCopyProposed(core_->term())) {
     base::BytesBuilder entry;
     base::PutFixed8(&entry, kBecomeCopy);
     base::PutVarint64(&entry, request.version);
@@ -36,7 +34,7 @@ absl::Status Group::OnBecomeCopy(const BecomeCopy& request) {
     payload.crc = base::Crc32c(payload.bytes.view());
     // The next entries have the times of their source, which may be earlier than the current one.
     if (ProposeAt(payload, raft::LogTime()).outcome == raft::Outcome::kDone)
-      copy_proposed_in_ = core_->term();
+      succession_.OnCopyProposed(core_->term());
   }
   return absl::ResourceExhaustedError("the group is becoming a copy");
 }
@@ -44,12 +42,9 @@ absl::Status Group::OnBecomeCopy(const BecomeCopy& request) {
 absl::Status Group::ApplyBecomeCopy(const raft::Entry& entry) {
   base::Reader reader(entry.payload.view().substr(1));
   const uint64_t version = reader.Varint64().value_or(0);
-  copy_proposed_in_ = {};
-  if (version <= copy_version_) return absl::OkStatus();
-  copy_version_ = version;
-  if (traits_.copy_of) return absl::OkStatus();
+  if (!succession_.OnCopyApplied(version) || traits_.copy_of) return absl::OkStatus();
   const std::string state = machine_->TakeImage().state;
-  legacy_.reset();
+  succession_.SetLegacy({});
   WARREN_RETURN_IF_ERROR(ChangeKind(*FindCopyKind(machines_, kind_)));
   return machine_->Succeed(state, base::Bytes::Copy(reader.rest()), entry.id.index);
 }
@@ -57,9 +52,9 @@ absl::Status Group::ApplyBecomeCopy(const raft::Entry& entry) {
 // The caller gives the new machine its state.
 absl::Status Group::ChangeKind(GroupKind kind) {
   // StartOrStopLeading() tells the new machine.
-  if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
-  std::erase_if(machine_reads_, [](const auto& read) { return read.second.done == nullptr; });
-  wants_snapshot_ = true;
+  if (lead_.StopServing()) machine_->StopLeading(NodeId());
+  reads_.DropThoseOfTheMachine();
+  snapshots_.Want();
   return MakeMachine(kind);
 }
 

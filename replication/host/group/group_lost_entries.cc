@@ -22,7 +22,8 @@ bool Group::IsReplacement(const raft::Entry& entry) {
 }
 
 bool Group::MayReplaceLostEntries() const {
-  if (installing_ != nullptr) return TraitsOf(machines_, *installing_).continues_after_lost_entries;
+  if (repair_.incomplete_install() != nullptr)
+    return TraitsOf(machines_, *repair_.incomplete_install()).continues_after_lost_entries;
   if (machine_ != nullptr) return traits_.continues_after_lost_entries;
   const auto found = ports_->log().Describe(id_);
   return found.ok() && found->snapshot != nullptr &&
@@ -32,27 +33,31 @@ bool Group::MayReplaceLostEntries() const {
 // Needs an answer of each member, however long that takes: a silent one may have the only copy.
 // Earlier versions give the same answer if they have no replica, or if a read fails only once.
 void Group::MaybeSkipLostEntries() {
-  if (fetcher_ == nullptr || !fault_.ok() || writes_.IsStuck() || installs_under_way_ > 0) return;
-  if (fetcher_->under_way() > 0 || protocol() < kProtocolUpgradingMachines ||
+  if (repair_.fetcher() == nullptr || !fault_.ok() || writes_.IsStuck() ||
+      repair_.IsStoringInstall())
+    return;
+  if (repair_.fetcher()->under_way() > 0 || protocol() < kProtocolUpgradingMachines ||
       !MayReplaceLostEntries())
     return;
-  raft::NodeSet others = installing_ != nullptr ? installing_->membership.AllMembers() : Members();
+  raft::NodeSet others = repair_.incomplete_install() != nullptr
+                             ? repair_.incomplete_install()->membership.AllMembers()
+                             : Members();
   others.Erase(self());
-  fetcher_->AddSources(others);
-  base::IntervalSet lost = fetcher_->LackedBy(others);
+  repair_.fetcher()->AddSources(others);
+  base::IntervalSet lost = repair_.fetcher()->LackedBy(others);
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
   // A restart would apply the entries above the snapshot again.
   const uint64_t above = found->base.id.index.value() + 1;
-  if (lost.EraseRange(above, base::IntervalSet::kPositionMax) > 0) wants_snapshot_ = true;
+  if (lost.EraseRange(above, base::IntervalSet::kPositionMax) > 0) snapshots_.Want();
   if (const auto later = lost.Select(kReplacementsPerPassMax)) lost.EraseRange(*later, above);
-  fetcher_->GiveUp(lost);
+  repair_.fetcher()->GiveUp(lost);
   base::IntervalSet needed = lost;
   needed.IntersectWith(found->missing);
   needed.IntersectWith(found->live);
   lost.Subtract(needed);
-  fetcher_->OnStored(lost);
+  repair_.fetcher()->OnStored(lost);
   ReplaceLostEntries(needed, found->terms);
 }
 
@@ -61,7 +66,7 @@ void Group::ReplaceLostEntries(const base::IntervalSet& indexes, const raft::Ter
   Log().Error(
       "group.entries_lost",
       {{"entries", indexes.size()}, {"first", *indexes.First()}, {"last", *indexes.Last()}});
-  lost_.UnionWith(indexes);
+  repair_.lost().UnionWith(indexes);
   std::vector<raft::Entry> entries;
   for (const base::IntervalSet::Run& run : indexes.Runs()) {
     for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
@@ -88,7 +93,7 @@ base::IntervalSet Group::ReturnedEntries() const {
 
 void Group::NoteReplacements(std::span<const raft::Entry> entries) {
   for (const raft::Entry& entry : entries) {
-    if (IsReplacement(entry)) lost_.Insert(entry.id.index.value());
+    if (IsReplacement(entry)) repair_.lost().Insert(entry.id.index.value());
   }
 }
 

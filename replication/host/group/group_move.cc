@@ -15,10 +15,10 @@
 namespace warren::replication {
 
 bool Group::MoveToDisk() {
-  if (durability_ == Durability::kOnDisk && move_ == Move::kNone) return true;
+  if (storage_ == Storage::kOnDisk) return true;
   if (!IsRunning() || removed_) return false;
   ports_->Touch(id_);
-  if (move_ != Move::kNone || writes_.IsStuck()) return false;
+  if (storage_ != Storage::kInMemory || writes_.IsStuck()) return false;
   const absl::Status begun = BeginMove();
   if (!begun.ok() && !absl::IsResourceExhausted(begun)) Fail(begun);
   return false;
@@ -40,8 +40,7 @@ absl::Status Group::BeginMove() {
     pending.write.entries = std::move(piece);
     writes_.Push(std::move(pending));
   }
-  durability_ = Durability::kOnDisk;
-  move_ = Move::kBetweenWrites;
+  storage_ = Storage::kMovingBetweenWrites;
   return absl::OkStatus();
 }
 
@@ -53,8 +52,8 @@ absl::Status Group::ContinueMove() {
     const absl::Status kept = ports_->KeepAtRestart(id_);
     if (!kept.ok()) return absl::IsResourceExhausted(kept) ? absl::OkStatus() : kept;
     ports_->log().FinishMoveToDisk(id_);
-    move_ = Move::kNone;
-    wants_snapshot_ = true;  // New members need the history, which snapshots in memory lack.
+    storage_ = Storage::kOnDisk;
+    snapshots_.Want();  // New members need the history, which snapshots in memory lack.
     Log().Info("group.moved_to_disk");
     return absl::OkStatus();
   }
@@ -73,7 +72,7 @@ absl::Status Group::ContinueMove() {
     std::move(entries.begin(), entries.end(), std::back_inserter(pending.write.bodies));
   }
   writes_.Push(std::move(pending));
-  move_ = Move::kWriting;
+  storage_ = Storage::kMovingWrite;
   return writes_.Submit(ports_->log());
 }
 

@@ -38,15 +38,16 @@ void Group::Pump() {
   // acknowledgements, or entries that were committed immediately. The limit is never reached, since
   // each round needs an event that does not come from a peer.
   for (int round = 0; core_->HasOutput() && fault_.ok() && round < 64; ++round) {
-    core_->TakeOutput(output_);
-    Perform();
+    raft::Output& output = ports_->output();
+    core_->TakeOutput(output);
+    Perform(output);
     Submit();
     Release();
   }
   if (!fault_.ok()) return;
   Submit();
   Release();
-  if (move_ == Move::kBetweenWrites && !writes_.IsStuck()) {
+  if (storage_ == Storage::kMovingBetweenWrites && !writes_.IsStuck()) {
     if (const absl::Status status = ContinueMove(); !status.ok()) return Fail(status);
   }
   MaybeSnapshot();
@@ -59,8 +60,7 @@ void Group::Pump() {
     core_->ReleaseMemory();
     // No member is behind.
     stall_watch_.Clear();
-    sent_snapshots_.clear();
-    snapshot_timeouts_ = 0;
+    sent_snapshots_.Clear();
   }
   if (removed_) Leave();
 }
@@ -70,61 +70,48 @@ void Group::Leave() {
   ports_->OnRemoved(id_);
 }
 
-void Group::Perform() {
-  if (output_.role.has_value()) {
-    role_ = *output_.role;
-    suspected_ = false;
-    // A transfer of the leadership has no pre-vote.
-    if (role_.role == raft::Role::kPreCandidate) has_lost_leader_ = has_known_leader_;
-    if (role_.role == raft::Role::kCandidate) back_off_.OnCandidacy(ports_->clock().Now());
-    if (role_.role != raft::Role::kLeader) {
-      stall_watch_.Clear();
-      transfer_until_ = {};
-    }
-    if (!role_.leader.IsNone()) {
-      eager_ticks_ = 0;
-      back_off_.OnLeaderKnown();
-      if (has_lost_leader_ && role_.role == raft::Role::kLeader) ports_->OnElected();
-      has_known_leader_ = true;
-      has_lost_leader_ = false;
-    }
-    // The new leader may already be suspected; then the core must be told immediately.
-    const NodeId leader = role_.leader;
-    if (!leader.IsNone() && leader != self() && !ports_->Trusts(leader)) SuspectLeader();
+void Group::Perform(raft::Output& output) {
+  if (output.role.has_value()) OnRole(*output.role);
+  Store(output);
+  for (raft::Message& message : output.send_now) Post(message);
+  for (const raft::LoadRequest& load : output.loads) {
+    const uint64_t number = reads_.NextNumber();
+    reads_.Add(number, load);
+    ReadLog(number, load);
   }
-  Store();
-  SendNow();
-  for (const raft::LoadRequest& load : output_.loads) {
-    const uint64_t number = next_read_++;
-    loads_.emplace(number, load);
-    ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number}, load.first,
-                 load.last, load.bytes_max);
-  }
-  for (const raft::ReadReady& read : output_.reads) confirmed_reads_.push_back(read);
-  if (!output_.commit.empty()) Apply();
+  for (const raft::ReadReady& read : output.reads) reads_.OnConfirmed(read);
+  if (!output.commit.empty()) Apply(output.commit);
   StartOrStopLeading();
+}
+
+void Group::OnRole(const raft::RoleState& role) {
+  if (elections_.OnRole(role, ports_->clock().Now())) ports_->OnElected();
+  if (role.role != raft::Role::kLeader) stall_watch_.Clear();
+  // The new leader may already be suspected; then the core must be told immediately.
+  if (!role.leader.IsNone() && role.leader != self() && !ports_->Trusts(role.leader))
+    SuspectLeader();
 }
 
 // ---- Duty 1: write to the log, in the order of the outputs
 
-void Group::Store() {
+void Group::Store(raft::Output& output) {
   // The commit index is usually stored only with later entries. After a restart, this member would
   // then use the former members again, and might need the vote of one that is gone.
   const bool changes_members =
-      std::any_of(output_.commit.begin(), output_.commit.end(),
+      std::any_of(output.commit.begin(), output.commit.end(),
                   [](const raft::Entry& entry) { return entry.type != raft::EntryType::kNormal; });
-  if (!output_.must_store && !changes_members) {
+  if (!output.must_store && !changes_members) {
     // After an answer, the leader would send the refused entries again.
-    if (output_.send_after_store.empty() || RefusesEntries()) return;
+    if (output.send_after_store.empty() || RefusesEntries()) return;
   }
   PendingWrite pending;
   pending.write.group = id_;
-  pending.write.hard_state = changes_members ? core_->GetStatus().hard_state : output_.hard_state;
-  if (output_.append.size() == 1) {
-    pending.write.entries = std::move(output_.append);
+  pending.write.hard_state = changes_members ? core_->GetStatus().hard_state : output.hard_state;
+  if (output.append.size() == 1) {
+    pending.write.entries = std::move(output.append);
   } else {
     // Large writes are split. Messages that wait for the whole write wait for its last part.
-    std::vector<std::vector<raft::Entry>> pieces = CutToSize(std::move(output_.append));
+    std::vector<std::vector<raft::Entry>> pieces = CutToSize(std::move(output.append));
     for (size_t i = 0; i < pieces.size(); ++i) {
       pending.write.entries = std::move(pieces[i]);
       if (i + 1 == pieces.size()) break;
@@ -132,26 +119,25 @@ void Group::Store() {
       pending.write.group = id_;
     }
   }
-  output_.append.clear();
-  pending.write.ticket = output_.ticket;
-  pending.write.may_be_lost = !output_.must_sync && !changes_members;
-  pending.must_store = output_.must_store;
-  pending.writes = output_.must_store || changes_members;
-  if (output_.install.has_value()) {
-    pending.installed = pending.write.install = output_.install->snapshot;
+  output.append.clear();
+  pending.write.ticket = output.ticket;
+  pending.write.may_be_lost = !output.must_sync && !changes_members;
+  pending.must_store = output.must_store;
+  pending.writes = output.must_store || changes_members;
+  if (output.install.has_value()) {
+    pending.installed = pending.write.install = output.install->snapshot;
     pending.write.may_be_lost = false;
-    ++installs_under_way_;
+    repair_.OnInstallSubmitted();
   }
   if (base::IsPlanted<HostBug::kUncommittedDelivered>(bug_) && machine_ != nullptr) {
     for (const raft::Entry& entry : pending.write.entries) {
-      if (entry.id.index != applied_.id.index + 1) continue;
+      if (entry.id.index != applied_.index() + 1) continue;
       if (entry.type == raft::EntryType::kNormal && !entry.payload.empty()) machine_->Apply(entry);
-      applied_ = entry.Head();
-      terms_.Append(entry.id.term);
+      applied_.Finish(entry);
     }
   }
-  pending.after.reserve(output_.send_after_store.size());
-  for (raft::Message& message : output_.send_after_store) {
+  pending.after.reserve(output.send_after_store.size());
+  for (raft::Message& message : output.send_after_store) {
     pending.after.push_back(std::move(message));
   }
   writes_.Push(std::move(pending));
@@ -181,19 +167,19 @@ void Group::Submit() {
 void Group::OnCompleted() {
   ports_->Touch(id_);
   const PendingWrite& write = writes_.OnCompleted();
-  if (write.is_of_move) move_ = Move::kBetweenWrites;
-  if (!write.fetched.empty() && fetcher_ != nullptr) fetcher_->OnStored(write.fetched);
+  if (write.is_of_move) storage_ = Storage::kMovingBetweenWrites;
+  if (!write.fetched.empty() && repair_.fetcher() != nullptr)
+    repair_.fetcher()->OnStored(write.fetched);
   // Other entries may wait for a member that is down.
   if (!write.fetched.empty() && traits_.continues_after_lost_entries && IsComplete())
     RepeatFailedReads();
   if (write.installed == nullptr) return;
-  --installs_under_way_;
-  // A later installation replaces this one, and all earlier ones wait for it.
-  if (installs_under_way_ > 0) return;
+  // All earlier installations wait for the last one.
+  if (!repair_.OnInstallStored()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
   if (found->missing.empty()) return;
-  installing_ = write.installed;
+  repair_.set_incomplete_install(write.installed);
   StartFetching(found->missing);
 }
 
@@ -202,8 +188,7 @@ void Group::OnCompleted() {
 void Group::Release() {
   if (!IsRunning()) return;
   while (PendingWrite* const done = writes_.Done()) {
-    const bool whole = installs_under_way_ == 0 && installing_ == nullptr;
-    if (done->installed != nullptr && !whole &&
+    if (done->installed != nullptr && repair_.IsInstalling() &&
         !base::IsPlanted<HostBug::kInstallBeforeBodies>(bug_))
       break;
     PendingWrite write = std::move(*done);
@@ -221,18 +206,14 @@ void Group::Release() {
     if (write.taken != nullptr) {
       Step(raft::SnapshotTaken{write.taken});
       // Keep recent entries for members that are slightly behind.
-      const raft::Index taken = write.taken->last.id.index;
-      const raft::Index old = recent_.empty() ? taken : std::min(taken, recent_.front().index - 1);
+      const raft::Index old = cached_.LastBefore(write.taken->last.id.index);
       Step(raft::Compact{LastUnneededByMembers(core_->GetStatus(), old)});
     }
   }
 }
 
 void Group::FinishInstall(const PendingWrite& write) {
-  if (leading_) {
-    leading_ = false;
-    machine_->StopLeading(leader());
-  }
+  if (lead_.StopServing()) machine_->StopLeading(leader());
   if (const absl::Status status = RestoreMachine(write.installed); !status.ok())
     return Fail(status);
   Log().Info("group.installed", {{"index", write.installed->last.id.index.value()},
@@ -241,10 +222,6 @@ void Group::FinishInstall(const PendingWrite& write) {
 
 // ---- Duty 2: send messages that need not wait
 
-void Group::SendNow() {
-  for (raft::Message& message : output_.send_now) Post(message);
-}
-
 void Group::Post(raft::Message& message) {
   const NodeId to = message.to;
   const bool snapshot = message.type == raft::MessageType::kSnapshot;
@@ -252,8 +229,7 @@ void Group::Post(raft::Message& message) {
   // The timeout of a snapshot would grow for as long as the member's disk hangs.
   const bool sent = !(snapshot && Avoids(to)) && ports_->SendRaft(id_, message);
   if (snapshot && sent) {
-    std::erase_if(sent_snapshots_, [to](const SentSnapshot& each) { return each.peer == to; });
-    sent_snapshots_.push_back({.peer = to, .at = ports_->clock().Now()});
+    sent_snapshots_.Add(to, ports_->clock().Now());
   } else if (snapshot) {
     Step(raft::SnapshotReport{.peer = to, .delivered = false});
   } else if (append && !sent) {
@@ -263,11 +239,11 @@ void Group::Post(raft::Message& message) {
 
 // ---- Duty 4: apply to the state machine
 
-void Group::Apply() {
-  for (const raft::Entry& entry : output_.commit) {
-    const bool early = base::IsPlanted<HostBug::kUncommittedDelivered>(bug_) &&
-                       entry.id.index <= applied_.id.index;
-    if (!early) history_.Append(entry, /*begins_term=*/entry.id.term != applied_.id.term);
+void Group::Apply(std::span<const raft::Entry> entries) {
+  for (const raft::Entry& entry : entries) {
+    const bool early =
+        base::IsPlanted<HostBug::kUncommittedDelivered>(bug_) && entry.id.index <= applied_.index();
+    if (!early) applied_.Begin(entry);
     if (entry.type == raft::EntryType::kConfig) {
       ApplyConfig(entry);
     } else if (!entry.payload.empty() && !early) {
@@ -280,21 +256,17 @@ void Group::Apply() {
     }
     if (early) continue;
     if (GroupWatcher* const watcher = ports_->watcher()) {
-      watcher->OnApplied(*this, applied_.id.index,
+      watcher->OnApplied(*this, applied_.index(),
                          TicketIn(entry.payload).IsNone() ? entry : WithoutTicket(entry));
     }
-    applied_ = entry.Head();
-    terms_.Append(entry.id.term);
+    applied_.Finish(entry);
     const size_t bytes = raft::AccountedBytes(entry);
-    recent_.PushBack({.index = entry.id.index, .bytes = bytes});
-    recent_bytes_ += bytes;
-    bytes_since_snapshot_ += bytes;
-    if (traits_.tracks_entry_sizes) entry_sizes_.Add(entry.id.index, bytes);
+    cached_.Add(entry.id.index, bytes);
+    snapshots_.OnApplied(bytes);
+    if (traits_.tracks_entry_sizes) applied_.sizes().Add(entry.id.index, bytes);
   }
-  if (timed_.index != raft::Index() && timed_.index <= applied_.id.index) {
-    commit_time_ = ports_->clock().Now() - std::exchange(timed_, {}).proposed;
-  }
-  Step(raft::Applied{applied_.id.index});
+  lead_.OnApplied(applied_.index(), ports_->clock());
+  Step(raft::Applied{applied_.index()});
   AnnounceCommit();
 }
 
@@ -306,10 +278,10 @@ absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
     machine_->Apply(WithoutTicket(entry));
     Gate().OnApplied(ticket, machine_->LastResult());
   }
-  if (successor_ == nullptr) return absl::OkStatus();
-  const auto successor = std::move(successor_);
-  WARREN_RETURN_IF_ERROR(ChangeKind(successor->first));
-  return machine_->Restore(successor->second);
+  if (!succession_.HasSuccessor()) return absl::OkStatus();
+  const Succession::Successor successor = succession_.TakeSuccessor();
+  WARREN_RETURN_IF_ERROR(ChangeKind(successor.kind));
+  return machine_->Restore(successor.state);
 }
 
 void Group::ApplyConfig(const raft::Entry& entry) {
@@ -319,29 +291,30 @@ void Group::ApplyConfig(const raft::Entry& entry) {
   Step(raft::ApplyConfigChange{.index = entry.id.index, .change = *change});
   // A snapshot is only useful to members that it contains.
   for (const NodeId member : core_->membership().AllMembers()) {
-    wants_snapshot_ = wants_snapshot_ || !before.Contains(member);
+    if (!before.Contains(member)) snapshots_.Want();
   }
-  quorum_.reset();
-  OnReach(reached_);
+  elections_.ForgetQuorum();
+  OnReach();
 }
 
 void Group::StartOrStopLeading() {
   const bool leads = core_->role().role == raft::Role::kLeader && machine_ != nullptr;
-  if (gate_ != nullptr && (!leads || lead_term_ != core_->term())) gate_->EndTerm();
-  if (leads && lead_term_ != core_->term()) {
-    if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
-    lead_term_ = core_->term();
-    // The first entry of the new term. All entries that earlier leaders have committed precede it.
-    lead_from_ = core_->last().index;
+  if (gate_ != nullptr && (!leads || lead_.term() != core_->term())) gate_->EndTerm();
+  if (leads && lead_.term() != core_->term()) {
+    if (lead_.StopServing()) machine_->StopLeading(NodeId());
+    // All entries that earlier leaders have committed precede the first one of the new term.
+    lead_.BeginTerm(core_->term(), core_->last().index);
   }
-  if (!leads) timed_ = {};
-  if (!leads && leading_) {
-    leading_ = false;
-    machine_->StopLeading(core_->leader());
+  if (!leads) {
+    lead_.ForgetProposal();
+    if (lead_.StopServing()) machine_->StopLeading(core_->leader());
+    return;
   }
-  if (!leads || leading_ || applied_.id.index < lead_from_) return;
-  leading_ = true;
-  StartLogClock();
+  if (!lead_.BeginServing(applied_.index())) return;
+  // A new log has no time yet, and may be created before the cluster's clock is known.
+  const raft::LogTime last = applied_.last().time;
+  lead_.clock().Start(last == raft::LogTime() ? ports_->EstimatedTime() : last,
+                      ports_->clock().Now());
   Log().Info("group.leads", {{"term", core_->term().value()}});
   machine_->StartLeading(core_->term());
   ports_->ForEachNode([this](NodeId node, NodeNews news, Incarnation incarnation) {
@@ -351,7 +324,7 @@ void Group::StartOrStopLeading() {
 
 void Group::DeleteSelf() {
   StopFetching();
-  if (std::exchange(leading_, false) && fault_.ok()) machine_->StopLeading(NodeId());
+  if (lead_.StopServing() && fault_.ok()) machine_->StopLeading(NodeId());
 }
 
 void Group::Flush() {

@@ -75,6 +75,8 @@ class GroupPorts {
 
   virtual bool Trusts(NodeId node) const = 0;
   virtual const Connectivity& connectivity() const = 0;
+  // Returns the nodes that this node reaches, directly or through another one, and itself.
+  virtual const raft::NodeSet& reached() const = 0;
   using NodeFn = absl::FunctionRef<void(NodeId, NodeNews, Incarnation)>;
   // Calls `tell` for each node, including this one, with kTrusted or kSuspected.
   virtual void ForEachNode(NodeFn tell) const = 0;

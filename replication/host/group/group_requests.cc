@@ -32,7 +32,7 @@ bool Group::AnswerWithoutMachine(NodeId asker, const Request& request) {
                                 .term = core_->term(),
                                 .commit = core_->commit()};
   } else if (std::holds_alternative<GetHistory>(request.what)) {
-    reply.answer = MachineAnswer{base::Bytes::Adopt(history_.Encode())};
+    reply.answer = MachineAnswer{base::Bytes::Adopt(applied_.history().Encode())};
   } else if (const auto* const become = std::get_if<BecomeCopy>(&request.what)) {
     const absl::Status status = OnBecomeCopy(*become);
     reply.code = status.code();
@@ -59,12 +59,12 @@ void Group::OnTicketRequest(NodeId from, Request request) {
     ports_->SendToSession(from, request.shard, id_, std::move(reply));
   };
   // A ticket of a later term shows that this replica has been replaced.
-  if (!leading_ || core_->term() != lead_term_ || request.ticket.term > lead_term_) {
+  if (!lead_.serves() || core_->term() != lead_.term() || request.ticket.term > lead_.term()) {
     return answer(RefusalOfRequest(absl::StatusCode::kUnavailable, "is not the leader", leader()));
   }
   const base::MonotonicTime now = ports_->clock().Now();
   if (const auto* const get = std::get_if<GetTicket>(&request.what)) {
-    const auto ticket = Gate().Issue(lead_term_, now, *get);
+    const auto ticket = Gate().Issue(lead_.term(), now, *get);
     if (!ticket) return answer(RefusalOfRequest(absl::StatusCode::kResourceExhausted, "is busy"));
     Reply issued;
     issued.answer = *ticket;

@@ -14,7 +14,6 @@ namespace {
 // A replica that follows without its disk replaces this much of unwritten entries by a snapshot, or
 // is outdated.
 constexpr size_t kUnwrittenBytesMax = size_t{8} << 20;
-constexpr uint64_t kCommittedPerFetchMax = 4096;
 // It is outdated if it lacks entries and has applied none for this time, times the timeout factor.
 constexpr absl::Duration kOutdatedAfter = absl::Seconds(5);
 
@@ -34,7 +33,7 @@ raft::Message CommitMessage(NodeId from, NodeId to, raft::Term term, raft::Entry
 
 raft::NodeSet Group::stalled() const {
   raft::NodeSet stalled = stall_watch_.stalled();
-  if (!leading_) return stalled;
+  if (!lead_.serves()) return stalled;
   for (const auto& [node, seconds] : ports_->connectivity().log_delays) {
     if (IsStalled(node) && core_->membership().Contains(node)) stalled.Insert(node);
   }
@@ -62,7 +61,7 @@ bool Group::Avoids(NodeId node) const {
 bool Group::IsHung() const { return HasFasterMajority(ports_->connectivity().own_log_wait); }
 
 bool Group::MustHandOver() const {
-  return leading_ && IsHung() && !base::IsPlanted<HostBug::kStalledLeaderStays>(bug_);
+  return lead_.serves() && IsHung() && !base::IsPlanted<HostBug::kStalledLeaderStays>(bug_);
 }
 
 // A transfer needs no write on this node: the other voters commit its entries and elect the target.
@@ -124,74 +123,56 @@ void Group::AnnounceCommit() {
   if (!traits_.follows_without_disk || core_->role().role != raft::Role::kLeader) return;
   for (const NodeId member : stalled()) {
     if (member == self() || !IsStalled(member)) continue;
-    raft::Message message = CommitMessage(self(), member, core_->term(), applied_.id);
+    raft::Message message = CommitMessage(self(), member, core_->term(), applied_.last().id);
     Post(message);
   }
 }
 
 void Group::OnCommitAnnounced(const raft::Message& message) {
-  const raft::Index applied = applied_.id.index;
-  if (message.commit <= applied) return;
-  const base::MonotonicTime now = ports_->clock().Now();
-  if (lag_ == nullptr) lag_ = std::make_unique<Lag>();
-  const bool was_current = !LacksAnnounced();
-  if (was_current) lag_->is_outdated = false;
-  if (std::exchange(lag_->applied, applied) != applied || was_current) lag_->since = now;
-  if (std::exchange(lag_->source, message.from) != message.from) lag_->ask_at = {};
-  lag_->commit = message.commit;
-  lag_->term = message.term;
-  const bool is_late = now - lag_->since >= kOutdatedAfter * ports_->connectivity().timeout_factor;
-  if ((IsFull() && core_->commit() < lag_->commit) || installs_under_way_ > 0 || is_late) {
-    lag_->is_outdated = true;
-  }
+  if (message.commit <= applied_.index()) return;
+  if (lag_ == nullptr) lag_ = std::make_unique<CommitLag>();
+  const bool is_late = lag_->OnAnnounced(message, applied_.last().id, ports_->clock().Now()) >=
+                       kOutdatedAfter * ports_->connectivity().timeout_factor;
+  if ((IsFull() && core_->commit() < lag_->commit()) || repair_.IsStoringInstall() || is_late)
+    lag_->BecomeOutdated();
   AskForCommitted();
-}
-
-// An entry of a later term follows all announced entries, unless recover_majority has discarded
-// them.
-bool Group::LacksAnnounced() const {
-  return applied_.id.index < lag_->commit && applied_.id.term <= lag_->term;
 }
 
 void Group::AskForCommitted() {
   const base::MonotonicTime now = ports_->clock().Now();
-  const raft::Index have = core_->commit();
-  if (have >= lag_->commit || now < lag_->ask_at || IsFull()) return;
-  lag_->request = next_read_++;
-  lag_->ask_at = now + config_.fetch_timeout * ports_->connectivity().timeout_factor;
-  FetchRequest request;
-  request.number = lag_->request;
-  request.indexes.InsertRange(have.value() + 1,
-                              std::min(lag_->commit, have + kCommittedPerFetchMax).value());
+  if (!lag_->MayAsk(core_->commit(), now) || IsFull()) return;
+  FetchRequest request =
+      lag_->Ask(reads_.NextNumber(), core_->commit(),
+                now + config_.fetch_timeout * ports_->connectivity().timeout_factor);
   request.bytes_max = config_.fetch_bytes;
-  ports_->SendFetch(lag_->source, id_, request);
+  ports_->SendFetch(lag_->source(), id_, request);
 }
 
 // The source has announced these entries as committed, so every later leader has them, too. The
 // core takes them like an append of its leader, and acknowledges them when they are stored.
 void Group::OnCommittedFetched(FetchAnswer answer) {
-  if (!IsRunning() || leader() != lag_->source) return;
+  if (!IsRunning() || leader() != lag_->source()) return;
   const raft::Index have = core_->commit();
   raft::Message append =
       CommitMessage(leader(), self(), core_->term(),
                     {.index = have, .term = core_->TermAt(have).value_or(raft::Term())});
   for (raft::Entry& entry : answer.entries) {
-    if (entry.id.index != append.commit + 1 || entry.id.index > lag_->commit) continue;
+    if (entry.id.index != append.commit + 1 || entry.id.index > lag_->commit()) continue;
     append.commit = entry.id.index;
     append.entries.push_back(std::move(entry));
   }
   ports_->Touch(id_);
   if (append.entries.empty() && answer.last_considered > append.commit) {
-    lag_->is_outdated = true;  // The source no longer has the next entry.
+    lag_->BecomeOutdated();  // The source no longer has the next entry.
     return;
   }
   if (!append.entries.empty()) Step(raft::Received{append});
   if (core_->commit() < append.commit) return;
-  lag_->ask_at = {};
+  lag_->AskAtOnce();
   AskForCommitted();
 }
 
-bool Group::IsOutdated() const { return lag_ != nullptr && lag_->is_outdated && LacksAnnounced(); }
+bool Group::IsOutdated() const { return lag_ != nullptr && lag_->IsOutdated(applied_.last().id); }
 
 // ---- The memory of such a replica
 //
@@ -202,8 +183,9 @@ bool Group::IsOutdated() const { return lag_ != nullptr && lag_->is_outdated && 
 
 bool Group::CanReplaceUnwritten() const {
   const bool follows = !leader().IsNone() && leader() != self();
-  return IsStalled(self()) && follows && IsComplete() && fetcher_ == nullptr &&
-         state_bytes_ <= config_.state_bytes_max && !core_->GetStatus().hard_state.amnesiac;
+  return IsStalled(self()) && follows && IsComplete() && repair_.fetcher() == nullptr &&
+         snapshots_.state_bytes() <= config_.state_bytes_max &&
+         !core_->GetStatus().hard_state.amnesiac;
 }
 
 bool Group::IsFull() const {
@@ -214,11 +196,12 @@ bool Group::IsFull() const {
 // is the case after each fetch that reaches the end of the log.
 bool Group::MustReplaceUnwritten() const {
   return traits_.follows_without_disk && writes_.waiting_bytes() >= kUnwrittenBytesMax &&
-         core_->last() == applied_.id && CanReplaceUnwritten();
+         core_->last() == applied_.last().id && CanReplaceUnwritten();
 }
 
 void Group::ReplaceUnwritten(const raft::SnapshotRef& snapshot) {
-  const raft::Message from_leader = CommitMessage(leader(), self(), core_->term(), applied_.id);
+  const raft::Message from_leader =
+      CommitMessage(leader(), self(), core_->term(), applied_.last().id);
   raft::Recovered restarted;
   restarted.hard_state = core_->GetStatus().hard_state;
   restarted.base = snapshot->last;
@@ -233,8 +216,8 @@ void Group::ReplaceUnwritten(const raft::SnapshotRef& snapshot) {
   writes_.Supersede(std::move(pending));
   if (const absl::Status status = StartCore(std::move(restarted)); !status.ok())
     return Fail(status);
-  quorum_.reset();
-  OnReach(reached_);
+  elections_.ForgetQuorum();
+  OnReach();
   Step(raft::Received{from_leader});
 }
 

@@ -16,24 +16,17 @@ constexpr uint64_t kAheadMinUs = 100'000;
 raft::LogTime Group::Clock() const {
   if (base::IsPlanted<HostBug::kWallClockInLog>(bug_)) return WallTime();
   const base::MonotonicTime now = ports_->clock().Now();
-  return log_clock_.Read(now, ports_->ClusterTime());
+  return lead_.clock().Read(now, ports_->ClusterTime());
 }
 
 std::optional<GroupHandle::Times> Group::ReadTimes() const {
   const std::optional<raft::LogTime> cluster = ports_->ClusterTime();
   if (!cluster) return std::nullopt;
-  const raft::LogTime log = log_clock_.Read(ports_->clock().Now(), cluster);
+  const raft::LogTime log = lead_.clock().Read(ports_->clock().Now(), cluster);
   return Times{
       .log = log,
       .wall = absl::UnixEpoch() + absl::Microseconds(cluster->value()) + ports_->ClockCorrection(),
       .is_slow = log > *cluster + kAheadMinUs};
-}
-
-void Group::StartLogClock() {
-  const base::MonotonicTime now = ports_->clock().Now();
-  // A new log has no time yet, and may be created before the cluster's clock is known.
-  const bool is_new = applied_.time == raft::LogTime();
-  log_clock_.Start(is_new ? ports_->EstimatedTime() : applied_.time, now);
 }
 
 raft::LogTime Group::WallTime() const {

@@ -14,9 +14,6 @@ namespace {
 // Maximum number of entries in one read for another member. Deliveries wait for the same reader.
 constexpr uint64_t kReadBatch = 32;
 constexpr uint64_t kPlantedReadBatch = 8;
-// A member answers a fetch after this part of fetch_timeout, with the entries that it has read.
-constexpr int kAnswerAfterPart = 4;
-constexpr absl::Duration kReportFetchEvery = absl::Seconds(10);
 // A group that continues after lost entries serves readers meanwhile. They repeat their reads, and
 // the repair may wait for a member that is down.
 constexpr size_t kReadsAfterRepairMax = 256;
@@ -31,87 +28,52 @@ bool IsOnlyMember(const log::RecoveredGroup& found) {
 // ---- Snapshots
 
 void Group::MaybeSnapshot() {
-  if (machine_ == nullptr || installs_under_way_ > 0 || installing_ != nullptr) return;
+  if (machine_ == nullptr || repair_.IsInstalling()) return;
   if (MustReplaceUnwritten()) {
     if (const raft::SnapshotRef snapshot = TakeSnapshot()) ReplaceUnwritten(snapshot);
     return;
   }
-  const raft::Index now = applied_.id.index;
-  if (now <= snapshot_at_) return;
-  // Do not write a large state again after few changes.
-  const size_t enough = std::max(config_.snapshot_bytes, state_bytes_);
-  const bool due = wants_snapshot_ || bytes_since_snapshot_ >= enough ||
-                   now - snapshot_at_ >= config_.snapshot_entries || HoldsMuchDead();
   // The snapshot is written after its entries. It does not wait until they are durable: under load,
   // the member with the slowest disk always has applied more than it has stored.
-  if (!due) return;
+  if (!snapshots_.IsDue(config_, Position(), durability(), *machine_)) return;
   if (raft::SnapshotRef snapshot = TakeSnapshot()) StoreSnapshot(std::move(snapshot));
-}
-
-// The memory of a group in memory is that of its log. A snapshot must free at least as many bytes
-// as remain. On disk, only a shrinking backlog counts: its acknowledgements are too small to cause
-// a snapshot, and the log frees no entry without one.
-bool Group::HoldsMuchDead() const {
-  const auto has_shrunk = [this](uint64_t before, uint64_t now) {
-    return now + std::max<uint64_t>({before / 4, config_.dead_bytes_max, state_bytes_}) <= before;
-  };
-  // LiveBytes() lacks the headers of messages.
-  if (entry_sizes_.bytes() < entry_bytes_at_snapshot_ &&
-      has_shrunk(entry_bytes_at_snapshot_, entry_sizes_.bytes()))
-    return true;
-  if (durability_ != Durability::kInMemory) {
-    if (live_at_snapshot_ == 0) return false;
-    const uint64_t live = machine_->LiveBytes();
-    return live == 0 || has_shrunk(live_at_snapshot_, live);
-  }
-  if (claims_at_snapshot_ && !machine_->HasClaims()) return true;
-  const uint64_t held = live_at_snapshot_ + bytes_since_snapshot_;
-  if (held < config_.dead_bytes_max) return false;
-  const uint64_t live = machine_->LiveBytes();
-  return held >= live + std::max<uint64_t>(live, config_.dead_bytes_max);
 }
 
 raft::SnapshotRef Group::TakeSnapshot() {
   StateMachine::Image image = machine_->TakeImage();
   auto snapshot = std::make_shared<raft::Snapshot>();
-  snapshot->last = applied_;
+  snapshot->last = applied_.last();
   snapshot->membership = core_->membership();
   if (base::IsPlanted<HostBug::kLiveEntryDropped>(bug_) && image.live.size() > 3)
     image.live.PopFirst();
-  const uint64_t first = image.live.First().value_or(applied_.id.index.value());
-  const raft::Index from(std::min(first, applied_.id.index.value()));
-  if (from > terms_.first()) terms_.DropBefore(from);
-  snapshot->terms = terms_;
-  if (legacy_ != nullptr && image.live.Rank(legacy_->first.value()) == 0) legacy_.reset();
-  entry_sizes_.KeepOnly(image.live);
+  applied_.KeepOnly(image.live);
+  succession_.KeepOnly(image.live);
+  snapshot->terms = applied_.terms();
   snapshot->live = std::move(image.live);
-  const uint32_t protocol = std::max(protocol_, ports_->protocol());
+  const uint32_t protocol = std::max(applied_.protocol(), ports_->protocol());
   snapshot->state = SealState(kind_, image.state, protocol);
 
-  wants_snapshot_ = false;
-  snapshot_at_ = applied_.id.index;
-  bytes_since_snapshot_ = 0;
-  live_at_snapshot_ = machine_->LiveBytes();
-  entry_bytes_at_snapshot_ = entry_sizes_.bytes();
-  state_bytes_ = snapshot->state.size();
-  if (state_bytes_ > config_.state_bytes_max) {
+  const size_t state_bytes = snapshot->state.size();
+  snapshots_.OnTaken(Position(), machine_->LiveBytes(), state_bytes);
+  if (state_bytes > config_.state_bytes_max) {
     Log().Error("group.snapshot_too_large",
-                {{"bytes", state_bytes_}, {"max", config_.state_bytes_max}});
+                {{"bytes", state_bytes}, {"max", config_.state_bytes_max}});
     return nullptr;
   }
   snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
-  if (protocol >= kProtocolUpgradingMachines && durability_ == Durability::kOnDisk)
-    snapshot->state = AddHistory(std::move(snapshot->state), history_);
-  snapshot->state = AddCopyVersion(std::move(snapshot->state), copy_version_);
+  if (protocol >= kProtocolUpgradingMachines && durability() == Durability::kOnDisk)
+    snapshot->state = AddHistory(std::move(snapshot->state), applied_.history());
+  snapshot->state = AddCopyVersion(std::move(snapshot->state), succession_.copy_version());
   // A legacy is needed soon, and must not burden the snapshots of a large group for ever.
   constexpr uint64_t kLegacyStoredEntries = 1'000'000;
-  if (legacy_ != nullptr && protocol >= kProtocolMirroredQueues &&
-      applied_.id.index < legacy_->first + kLegacyStoredEntries &&
-      state_bytes_ + legacy_->second.size() <= config_.state_bytes_max)
-    snapshot->state = AddLegacy(std::move(snapshot->state), legacy_->first, legacy_->second.view());
+  const Succession::Legacy* const legacy = succession_.legacy();
+  if (legacy != nullptr && protocol >= kProtocolMirroredQueues &&
+      applied_.index() < legacy->index + kLegacyStoredEntries &&
+      state_bytes + legacy->bytes.size() <= config_.state_bytes_max)
+    snapshot->state = AddLegacy(std::move(snapshot->state), legacy->index, legacy->bytes.view());
   if (protocol >= kProtocolTenants)
-    snapshot->state = AddEntrySizes(std::move(snapshot->state), entry_sizes_);
-  if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
+    snapshot->state = AddEntrySizes(std::move(snapshot->state), applied_.sizes());
+  if (durability() == Durability::kInMemory) snapshots_.set_had_claims(machine_->HasClaims());
   return snapshot;
 }
 
@@ -120,7 +82,7 @@ void Group::StoreSnapshot(raft::SnapshotRef snapshot) {
   PendingWrite pending;
   pending.write.group = id_;
   pending.write.snapshot = snapshot;
-  pending.write.live_bytes = std::max(live_at_snapshot_, entry_bytes_at_snapshot_);
+  pending.write.live_bytes = snapshots_.live_bytes();
   pending.taken = std::move(snapshot);
   writes_.Push(std::move(pending));
   Submit();
@@ -132,13 +94,7 @@ void Group::StoreSnapshot(raft::SnapshotRef snapshot) {
 // will need, unless there are none.
 void Group::TrimMemory() {
   const bool serves = core_->role().role == raft::Role::kLeader && core_->WantsTick();
-  const size_t keep = serves ? config_.catch_up_bytes : 0;
-  raft::Index evict;
-  while (!recent_.empty() && recent_bytes_ > keep) {
-    evict = recent_.front().index;
-    recent_bytes_ -= recent_.front().bytes;
-    recent_.PopFront();
-  }
+  const raft::Index evict = cached_.TrimTo(serves ? config_.catch_up_bytes : 0);
   if (evict != raft::Index()) Step(raft::Evict{evict});
 }
 
@@ -151,63 +107,49 @@ void Group::StartFetching(base::IntervalSet missing) {
   if (found->snapshot != nullptr) sources = found->snapshot->membership.AllMembers();
   if (core_.has_value()) sources.InsertAll(core_->membership().AllMembers());
   sources.Erase(self());
-  StopFetching();
-  fetcher_ = std::make_unique<Fetcher>(config_, std::move(missing), found->base.id.index,
-                                       found->terms, sources, bug_);
-  report_fetch_at_ = ports_->clock().Now() + kReportFetchEvery;
+  repair_.Start(std::make_unique<Fetcher>(config_, std::move(missing), found->base.id.index,
+                                          found->terms, sources, bug_),
+                ports_->fetch_budget(), ports_->clock().Now());
   ports_->Touch(id_);
 }
 
-// Pending requests count towards a limit that is shared with other groups.
-void Group::StopFetching() {
-  if (fetcher_ == nullptr) return;
-  ports_->fetch_budget().OnUnderWay(-static_cast<int>(fetcher_->under_way()));
-  fetcher_.reset();
-}
-
-void Group::ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change) {
-  const auto before = static_cast<int>(fetcher_->under_way());
-  change(*fetcher_);
-  ports_->fetch_budget().OnUnderWay(static_cast<int>(fetcher_->under_way()) - before);
-}
-
 void Group::PollFetches() {
-  if (fetcher_ == nullptr || !fault_.ok()) return;
+  if (repair_.fetcher() == nullptr || !fault_.ok()) return;
   const base::MonotonicTime now = ports_->clock().Now();
   bool can_ask = false;
-  ChangeFetcher([this, now, &can_ask](Fetcher& fetcher) {
+  repair_.Change(ports_->fetch_budget(), [this, now, &can_ask](Fetcher& fetcher) {
     can_ask = fetcher.Poll(now, [this](NodeId node) { return ports_->Trusts(node); });
     // If the disk is slower than the network, the fetched entries would pile up in memory.
     if (can_ask && !writes_.IsStuck()) ports_->fetch_budget().Wait(id_);
   });
-  if (now >= report_fetch_at_) {
-    report_fetch_at_ = now + kReportFetchEvery;
-    Log().Info("group.catching_up",
-               {{"fetched", fetcher_->fetched()}, {"missing", fetcher_->missing()}});
+  if (repair_.TakeReport(now)) {
+    Log().Info("group.catching_up", {{"fetched", repair_.fetcher()->fetched()},
+                                     {"missing", repair_.fetcher()->missing()}});
   }
   MaybeAcceptLoss();
   if (!can_ask) MaybeSkipLostEntries();
-  if (fetcher_ != nullptr && fetcher_->IsDone()) OnNothingMissing();
+  if (repair_.fetcher() != nullptr && repair_.fetcher()->IsDone()) OnNothingMissing();
 }
 
 void Group::OnFetchTurn() {
-  if (fetcher_ == nullptr || !fault_.ok()) return;
+  if (repair_.fetcher() == nullptr || !fault_.ok()) return;
   ports_->Touch(id_);
-  ChangeFetcher([this](Fetcher& fetcher) {
+  repair_.Change(ports_->fetch_budget(), [this](Fetcher& fetcher) {
     fetcher.Ask(
-        ports_->clock().Now(), next_read_++, [this](NodeId node) { return ports_->Trusts(node); },
+        ports_->clock().Now(), reads_.NextNumber(),
+        [this](NodeId node) { return ports_->Trusts(node); },
         [this](NodeId to, const FetchRequest& request) { ports_->SendFetch(to, id_, request); });
   });
 }
 
 void Group::OnFetched(NodeId from, FetchAnswer answer) {
-  if (lag_ != nullptr && lag_->source == from && lag_->request == answer.number) {
+  if (lag_ != nullptr && lag_->Awaits(from, answer)) {
     return OnCommittedFetched(std::move(answer));
   }
-  if (fetcher_ == nullptr || !fault_.ok()) return;
+  if (repair_.fetcher() == nullptr || !fault_.ok()) return;
   ports_->Touch(id_);
   std::vector<raft::Entry> entries;
-  ChangeFetcher([&](Fetcher& fetcher) {
+  repair_.Change(ports_->fetch_budget(), [&](Fetcher& fetcher) {
     entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
   });
   if (MayReplaceLostEntries()) NoteReplacements(entries);
@@ -227,9 +169,10 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
 }
 
 void Group::OnNothingMissing() {
-  Log().Info("group.repaired", {{"fetched", fetcher_->fetched()}, {"dead", fetcher_->dead()}});
+  Log().Info("group.repaired",
+             {{"fetched", repair_.fetcher()->fetched()}, {"dead", repair_.fetcher()->dead()}});
   StopFetching();
-  installing_ = nullptr;
+  repair_.set_incomplete_install(nullptr);
   if (!core_.has_value()) {
     if (const absl::Status status = StartWithCompleteLog(); !status.ok()) return Fail(status);
   }
@@ -237,13 +180,9 @@ void Group::OnNothingMissing() {
 }
 
 void Group::RepeatFailedReads() {
-  for (const uint64_t number : std::exchange(after_repair_, {})) {
-    if (const auto load = loads_.find(number); load != loads_.end()) {
-      ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number},
-                   load->second.first, load->second.last, load->second.bytes_max);
-    } else if (const auto read = machine_reads_.find(number); read != machine_reads_.end()) {
-      StartMachineRead(number, read->second);
-    }
+  for (const uint64_t number : reads_.TakePostponed()) {
+    if (const raft::LoadRequest* const load = reads_.FindLoad(number)) ReadLog(number, *load);
+    if (const PendingReads::Own* const read = reads_.FindOwn(number)) ReadLog(number, *read);
   }
 }
 
@@ -251,7 +190,7 @@ void Group::RepeatFailedReads() {
 // been committed: the log then ends before them, and this replica is amnesiac. A group with one
 // member continues without the lost entries.
 void Group::MaybeAcceptLoss() {
-  if (core_.has_value() || fetcher_ == nullptr) return;
+  if (core_.has_value() || repair_.fetcher() == nullptr) return;
   // Such a group has its state, and OnRead() deals with lost entries when they are needed.
   if (traits_.continues_after_lost_entries && machine_ != nullptr) {
     const auto found = ports_->log().Describe(id_);
@@ -261,7 +200,7 @@ void Group::MaybeAcceptLoss() {
       return;
     }
   }
-  const base::IntervalSet lost = fetcher_->Unobtainable();
+  const base::IntervalSet lost = repair_.fetcher()->Unobtainable();
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
@@ -295,7 +234,7 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
       pending.write.entries.push_back(std::move(kept.front()));
     }
   }
-  fetcher_.reset();
+  StopFetching();
   if (pending.write.hard_state.has_value()) writes_.Push(pending);
   for (std::vector<raft::Entry>& piece : CutToSize(std::move(pending.write.entries))) {
     PendingWrite replaced;
@@ -309,104 +248,89 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
 
 std::optional<base::MonotonicTime> Group::NextPump() const {
   if (!fault_.ok()) return std::nullopt;
-  if (fetcher_ == nullptr) return gate_ == nullptr ? std::nullopt : gate_->NextDeadline();
-  return std::min(report_fetch_at_, fetcher_->NextDeadline().value_or(report_fetch_at_));
+  if (repair_.fetcher() == nullptr) return gate_ == nullptr ? std::nullopt : gate_->NextDeadline();
+  return repair_.NextDeadline();
 }
 
 // ---- Entries that other members miss
 
 void Group::OnFetch(NodeId from, const FetchRequest& request) {
   if (!fault_.ok()) return;
-  PendingFetch pending;
-  pending.from = from;
-  pending.bytes_max = std::min<uint64_t>(request.bytes_max, config_.fetch_bytes);
-  pending.answer_by = ports_->clock().Now() + config_.fetch_timeout / kAnswerAfterPart;
-  pending.answer.number = request.number;
-  pending.answer.last_considered = raft::Index(request.indexes.Last().value_or(0));
-  for (auto run = request.indexes.NextRun(0); run.has_value();
-       run = request.indexes.NextRun(run->last + 1)) {
-    for (uint64_t index = run->first; index <= run->last; ++index) {
-      const raft::Index at(index);
-      const bool known = machine_ != nullptr && at <= applied_.id.index;
-      if (known && at <= request.needed_above && !machine_->IsLive(at)) {
-        pending.answer.dead.InsertRange(index, index);
-      } else if (fetcher_ == nullptr || !fetcher_->Lacks(at)) {
-        pending.unread.InsertRange(index, index);
-      }
-    }
-  }
-  const uint64_t number = next_read_++;
-  const bool has_entries = !pending.unread.empty();
-  serving_.emplace(number, std::move(pending));
-  has_entries ? ServeNext(number) : AnswerFetch(number);
+  const auto state_of = [&](raft::Index index) {
+    const bool is_known = machine_ != nullptr && index <= applied_.index();
+    if (is_known && index <= request.needed_above && !machine_->IsLive(index))
+      return ServedFetch::State::kDead;
+    const bool is_missing = repair_.fetcher() != nullptr && repair_.fetcher()->Lacks(index);
+    return is_missing ? ServedFetch::State::kMissing : ServedFetch::State::kStored;
+  };
+  const uint64_t number = reads_.NextNumber();
+  const ServedFetch& fetch =
+      serving_.try_emplace(number, from, request, config_, ports_->clock().Now(), state_of)
+          .first->second;
+  fetch.HasUnread() ? ServeNext(number) : AnswerFetch(number);
 }
 
-// A read returns at least one entry. So an answer exceeds its limit by less than one entry.
 void Group::ServeNext(uint64_t number) {
-  const PendingFetch& pending = serving_.at(number);
-  const base::IntervalSet::Run run = *pending.unread.NextRun(0);
   const bool is_planted = base::IsPlanted<HostBug::kFetchIgnoresSize>(bug_);
-  const uint64_t last =
-      std::min(run.last, run.first + (is_planted ? kPlantedReadBatch : kReadBatch) - 1);
-  ports_->Read(id_, {.purpose = ReadTag::Purpose::kFetch, .number = number}, raft::Index(run.first),
-               raft::Index(last), is_planted ? SIZE_MAX : pending.bytes_max - pending.bytes);
+  const ServedFetch::Range next =
+      serving_.at(number).NextRead(is_planted ? kPlantedReadBatch : kReadBatch);
+  ports_->Read(id_, {.purpose = ReadTag::Purpose::kFetch, .number = number}, next.first, next.last,
+               is_planted ? SIZE_MAX : next.bytes_max);
 }
 
 void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries) {
   const auto found = serving_.find(number);
   if (found == serving_.end()) return;
-  PendingFetch& pending = found->second;
+  ServedFetch& fetch = found->second;
   if (entries.ok()) {
-    pending.unread.EraseRange(0, entries->back().id.index.value());
-    for (raft::Entry& entry : *entries) {
-      pending.bytes += raft::AccountedBytes(entry);
-      pending.answer.entries.push_back(std::move(entry));
-    }
+    fetch.OnRead(*std::move(entries));
   } else if (!traits_.continues_after_lost_entries || absl::IsDataLoss(entries.status()) ||
              absl::IsNotFound(entries.status())) {
-    pending.unread.PopFirst();  // A read fails only if its first entry is not available.
+    fetch.OnFirstMissing();  // A read fails only if its first entry is not available.
     if (traits_.continues_after_lost_entries && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.
-    if (!pending.answer.entries.empty()) return AnswerFetch(number);
+    if (fetch.HasEntries()) return AnswerFetch(number);
     serving_.erase(found);
     return;
   }
-  const bool is_due = ports_->clock().Now() >= pending.answer_by &&
-                      !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_);
-  const bool is_complete = pending.unread.empty() || pending.bytes >= pending.bytes_max;
-  is_due || is_complete ? AnswerFetch(number) : ServeNext(number);
+  const bool is_late =
+      fetch.IsLate(ports_->clock().Now()) && !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_);
+  is_late || fetch.IsComplete() ? AnswerFetch(number) : ServeNext(number);
 }
 
 void Group::AnswerFetch(uint64_t number) {
-  PendingFetch pending = std::move(serving_.extract(number).mapped());
-  if (const auto next = pending.unread.First(); next.has_value()) {
-    pending.answer.last_considered = raft::Index(*next - 1);
-  }
-  ports_->SendFetched(pending.from, id_, pending.answer);
+  ServedFetch fetch = std::move(serving_.extract(number).mapped());
+  ports_->SendFetched(fetch.from(), id_, fetch.TakeAnswer());
 }
 
 // ---- Reads
 
 void Group::Read(uint64_t tag, std::vector<raft::Index> indexes) {
-  const uint64_t number = next_read_++;
-  StartMachineRead(number, machine_reads_[number] = {tag, std::move(indexes), std::nullopt});
+  const uint64_t number = reads_.NextNumber();
+  ReadLog(number, reads_.Add(number, PendingReads::Own{tag, std::move(indexes), std::nullopt}));
 }
 
 void Group::ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max) {
-  const uint64_t number = next_read_++;
-  StartMachineRead(number, machine_reads_[number] = {tag, {first, last}, bytes_max});
+  const uint64_t number = reads_.NextNumber();
+  ReadLog(number, reads_.Add(number, PendingReads::Own{tag, {first, last}, bytes_max}));
 }
 
 void Group::ReadRange(raft::Index first, raft::Index last, size_t bytes_max, ReadFn done) {
-  const uint64_t number = next_read_++;
-  StartMachineRead(number, machine_reads_[number] = {0, {first, last}, bytes_max, std::move(done)});
+  const uint64_t number = reads_.NextNumber();
+  ReadLog(number,
+          reads_.Add(number, PendingReads::Own{0, {first, last}, bytes_max, std::move(done)}));
 }
 
-void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
+void Group::ReadLog(uint64_t number, const PendingReads::Own& read) {
   const ReadTag tag = {.purpose = ReadTag::Purpose::kMachine, .number = number};
   if (!read.bytes_max) return ports_->ReadSparse(id_, tag, read.indexes);
   ports_->Read(id_, tag, read.indexes.front(), read.indexes.back(), *read.bytes_max);
+}
+
+void Group::ReadLog(uint64_t number, const raft::LoadRequest& load) {
+  ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number}, load.first,
+               load.last, load.bytes_max);
 }
 
 void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries) {
@@ -432,10 +356,10 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
 // Damage is detected only when entries are read. Requests the lost entries from other members;
 // afterwards the read is repeated.
 bool Group::Repairs(uint64_t number, const absl::Status& status) {
-  const bool is_full = traits_.continues_after_lost_entries && machine_reads_.contains(number) &&
-                       after_repair_.size() >= kReadsAfterRepairMax;
+  const bool is_full = traits_.continues_after_lost_entries && reads_.FindOwn(number) != nullptr &&
+                       reads_.postponed() >= kReadsAfterRepairMax;
   if (is_full || !StartRepair(status)) return false;
-  after_repair_.push_back(number);
+  reads_.Postpone(number);
   return true;
 }
 
@@ -443,22 +367,20 @@ bool Group::StartRepair(const absl::Status& status) {
   if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1) return false;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok() || found->missing.empty()) return false;
-  if (fetcher_ == nullptr) {
+  if (repair_.fetcher() == nullptr) {
     Log().Warning("group.damaged",
                   {{"missing", found->missing.size()}, {"why", status.ToString()}});
     StartFetching(found->missing);
   } else if (traits_.continues_after_lost_entries && IsComplete()) {
-    fetcher_->AddMissing(found->missing, found->base.id.index, found->terms);
+    repair_.fetcher()->AddMissing(found->missing, found->base.id.index, found->terms);
   }
   return true;
 }
 
 void Group::OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Entry>>& entries) {
-  const auto found = loads_.find(number);
-  if (found == loads_.end() || !IsRunning()) return;
+  if (reads_.FindLoad(number) == nullptr || !IsRunning()) return;
   if (!entries.ok() && Repairs(number, entries.status())) return;
-  const raft::LoadRequest request = found->second;
-  loads_.erase(found);
+  const raft::LoadRequest request = reads_.TakeLoad(number);
   std::span<const raft::Entry> loaded;
   if (entries.ok()) loaded = *entries;
   if (traits_.continues_after_lost_entries) {
@@ -472,11 +394,10 @@ void Group::OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Ent
 }
 
 void Group::OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries) {
-  const auto found = machine_reads_.find(number);
-  if (found == machine_reads_.end() || machine_ == nullptr) return;
+  if (reads_.FindOwn(number) == nullptr || machine_ == nullptr) return;
   if (!entries.ok() && core_.has_value() && Repairs(number, entries.status())) return;
   if (entries.ok() && traits_.continues_after_lost_entries) NoteReplacements(*entries);
-  MachineRead read = std::move(machine_reads_.extract(found).mapped());
+  PendingReads::Own read = reads_.TakeOwn(number);
   if (entries.ok()) {
     for (raft::Entry& entry : *entries) {
       if (!TicketIn(entry.payload).IsNone()) entry = WithoutTicket(entry);

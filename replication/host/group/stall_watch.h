@@ -20,6 +20,12 @@ class StallWatch {
  public:
   static constexpr absl::Duration kStalledAfter = absl::Seconds(10);
 
+  // Returns true once a second: the members must then be checked.
+  bool TakeTurn(base::MonotonicTime now) {
+    if (now < next_turn_) return false;
+    next_turn_ = now + absl::Seconds(1);
+    return true;
+  }
   // Call regularly for each member that lacks committed entries. `match` is the last entry that the
   // member has acknowledged. Returns true if the member has just become stalled.
   bool OnBehind(base::MonotonicTime now, raft::NodeId node, raft::Index match) {
@@ -49,6 +55,7 @@ class StallWatch {
   };
   std::map<raft::NodeId, Behind> behind_;
   raft::NodeSet stalled_;
+  base::MonotonicTime next_turn_;
 };
 
 }  // namespace warren::replication

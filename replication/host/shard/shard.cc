@@ -309,7 +309,7 @@ void Shard::Add(std::unique_ptr<Group> group) {
   Slot& slot = groups_[id];
   slot.group = std::move(group);
   ++role_changes_;
-  slot.group->OnReach(reached_);
+  slot.group->OnReach();
   slot.group->LeadIfAlone();
   Touch(id);
 }

@@ -225,6 +225,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void WantsFlush(SessionId session) override { sessions_to_flush_.Add(session); }
 
   const Connectivity& connectivity() const override { return connectivity_; }
+  const raft::NodeSet& reached() const override { return reached_; }
   const base::Clock& clock() const override { return *platform_.clock; }
   std::optional<raft::LogTime> ClusterTime() const override;
   raft::LogTime EstimatedTime() const override;

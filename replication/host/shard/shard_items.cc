@@ -405,7 +405,7 @@ void Shard::On(const ReachChanged& item) {
   reached.Insert(self());
   for (const Route& route : connectivity_.routes) reached.Insert(route.to);
   if (std::exchange(reached_, reached) != reached) {
-    for (auto& [id, slot] : groups_) slot.group->OnReach(reached_);
+    for (auto& [id, slot] : groups_) slot.group->OnReach();
   }
   if (connectivity_.own_log_wait >= kLogStalledSeconds) {
     for (auto& [id, slot] : groups_) {
