@@ -3,6 +3,8 @@
 #pragma once
 
 #include <compare>
+#include <initializer_list>
+#include <optional>
 
 #include "absl/time/time.h"
 
@@ -38,5 +40,15 @@ class MonotonicTime {
  private:
   absl::Duration since_zero_;
 };
+
+// Returns the first of some deadlines, or nullopt if none is set.
+inline std::optional<MonotonicTime> Earliest(
+    std::initializer_list<std::optional<MonotonicTime>> times) {
+  std::optional<MonotonicTime> earliest;
+  for (const auto& time : times) {
+    if (time && (!earliest || *time < *earliest)) earliest = time;
+  }
+  return earliest;
+}
 
 }  // namespace warren::base

@@ -29,6 +29,7 @@ warren_library(
     identity.cc
     shard/group_request_client.cc
     shard/shard.cc
+    shard/shard_groups.cc
     shard/shard_items.cc
     shard/shard_send.cc
     threads/shard_thread.cc
@@ -63,6 +64,7 @@ warren_test(
     shard/group_request_client_test.cc
     group/log_clock_test.cc
     threads/machine_clock_test.cc
+    shard/shard_clock_test.cc
     shard/shard_test.cc
     threads/liveness_monitor_test.cc
     shard/work_list_test.cc

@@ -59,6 +59,8 @@ warren_test(
     memory/memory_log_test.cc
     entry_location_index_test.cc
     recent_entries_test.cc
+    round_queue_test.cc
+    space_relief_test.cc
     memory/split_log_test.cc
     threaded_log_test.cc
   DEPS warren::log warren::log_testing warren::test_support)

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/logging/logger.h"
+#include "base/monotonic_time.h"
 #include "replication/log/config.h"
 #include "replication/log/disk/file_system.h"
 
@@ -31,6 +32,14 @@ class DiskSpaceMonitor {
   // Call when a write failed for lack of space: deletes the reserve for writes. Returns false if
   // there was none.
   bool GiveUpReserve();
+  // Returns true if a check is `urgent`, or the last one was a second ago. It counts as a check.
+  bool TakeTurn(base::MonotonicTime now, bool urgent) {
+    if (!urgent && now - checked_at_ < kInterval) return false;
+    checked_at_ = now;
+    return true;
+  }
+
+  static constexpr absl::Duration kInterval = absl::Seconds(1);
 
  private:
   struct Reserve {
@@ -51,6 +60,7 @@ class DiskSpaceMonitor {
   Reserve for_start_;
   bool has_looked_ = false;
   bool short_of_space_ = false;
+  base::MonotonicTime checked_at_;
 };
 
 }  // namespace warren::log

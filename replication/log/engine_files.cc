@@ -53,7 +53,7 @@ bool LogEngine::Impl::UsesFiles(const GroupState& group) const {
 absl::Status LogEngine::Impl::OpenEntryFiles() {
   WARREN_ASSIGN_OR_RETURN(const std::vector<EntryFile> files, file_directory_.List());
   for (const EntryFile& file : files) {
-    const bool is_incomplete = file.segment > retired_;  // Its retirement was interrupted.
+    const bool is_incomplete = file.segment > opening_->retired;  // Its retirement was interrupted.
     WARREN_RETURN_IF_ERROR(is_incomplete ? file_directory_.Remove(file) : absl::OkStatus());
     if (is_incomplete) continue;
     stats_.entry_file_bytes_on_disk += file.bytes;
@@ -147,7 +147,7 @@ absl::Status LogEngine::Impl::WriteEntryFiles(Retirement& retirement) {
              file.last >= run.file.last;
     };
     if (std::any_of(new_files_.begin(), new_files_.end(), contains_run)) continue;
-    WARREN_RETURN_IF_ERROR(WriteFileRun(run, file_directory_, files_->caching(), retirement));
+    WARREN_RETURN_IF_ERROR(WriteFileRun(run, file_directory_, supply_.caching(), retirement));
     new_files_.push_back(run.file);
     const absl::MutexLock lock(&mutex_);
     stats_.entry_file_bytes_written += run.file.bytes;
@@ -165,7 +165,7 @@ bool LogEngine::Impl::RemoveDeadEntryFiles() {
     {
       const absl::MutexLock lock(&mutex_);
       if (dead_files_.empty()) break;
-      const bool is_durable = dead_files_.front().frame <= synced_;
+      const bool is_durable = dead_files_.front().frame <= rounds_.synced();
       if (!is_durable && !Has<PlantedBug::kEntryFileRemovedEarly>()) break;
       file = dead_files_.front().file;
       dead_files_.pop_front();

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <vector>
@@ -23,10 +22,11 @@
 #include "replication/log/log_engine.h"
 #include "replication/log/recent_entries.h"
 #include "replication/log/retirement.h"
-#include "replication/log/round.h"
+#include "replication/log/round_queue.h"
 #include "replication/log/segment_writer.h"
+#include "replication/log/space_relief.h"
 #include "replication/log/store/store.h"
-#include "replication/log/wal/segment_files.h"
+#include "replication/log/wal/segment_supply.h"
 #include "replication/log/wal/watermark_file.h"
 
 namespace warren::log {
@@ -35,13 +35,11 @@ namespace warren::log {
 //
 //   mutex_         protects the groups, waiting rounds, positions of frames, recent entries and
 //                  counters. Held only for work in memory, never during disk access.
-//   files_mutex_   protects the pool of segment files and the next segment. Held while a file is
-//                  created.
 //   writer         the thread of WriteRound() and Seal() owns writer_ and the round that it took.
 //   maintenance    the thread of Maintain() owns retirement_, space_, watermark_, new_files_, and
 //                  the changes of the store and of file_directory_.
 //
-// Do not lock files_mutex_ while holding mutex_.
+// Do not wait for supply_ while holding mutex_.
 class LogEngine::Impl {
  public:
   Impl(const LogConfig& config, LogPlatform platform);
@@ -89,7 +87,6 @@ class LogEngine::Impl {
 
   // engine_submit.cc. Require mutex_.
   absl::Status CheckAdmission(size_t bytes, const Write& write);
-  Round& OpenRound();
   void Carry(GroupState& group, Write write, Round& round);
   void CarryHardState(GroupState& group, const raft::HardState& hard_state, Round& round);
   void CarryInstall(GroupState& group, raft::SnapshotRef snapshot, Round& round);
@@ -103,8 +100,7 @@ class LogEngine::Impl {
   void CountFreed(GroupState& group, uint64_t stored, std::optional<uint64_t> live_bytes);
   absl::Status CheckSize(const Write& write) const;
   size_t RecordBytesMax() const { return config_.segment_bytes / 4; }
-  // One large write may be pending in addition to queued_bytes_max. If it counted as queued, it
-  // would keep all other writes out of the log, and a busy log would never have room for it.
+  // See RoundQueue::OnLargeWrite().
   bool IsLarge(size_t bytes) const { return bytes > config_.queued_bytes_max / 2; }
   RecentEntries& RecentOf(const GroupState& group) {
     return group.uses_files ? recent_with_files_ : recent_;
@@ -125,11 +121,8 @@ class LogEngine::Impl {
 
   // engine_rounds.cc. For the writer's thread only.
   bool CompleteWhatMayBeLost();
-  bool NextRoundLingers() const;  // Requires mutex_. Any thread.
   bool WriteFrame(std::unique_ptr<Round> round, LogStep step);
   bool MakeRoom(const FrameBuilder& frame);
-  bool LeavesSegmentEarly();
-  std::shared_ptr<Segment> TakeReady();
   std::vector<Completion> Written(std::unique_ptr<Round> round, uint32_t block,
                                   absl::Duration sync_took);
   void Fail(const absl::Status& why);
@@ -141,7 +134,6 @@ class LogEngine::Impl {
   bool BeginFreeingSpace();
   bool IsReclaimDue(base::MonotonicTime now);
   uint64_t ReclaimBytesMin() const { return config_.segment_bytes / 4; }
-  void CountFiles();                     // Requires files_mutex_. Any thread.
   bool RetirementsNeedTheSpace() const;  // Requires mutex_.
   bool IsRetirementDue() const;          // Requires mutex_.
   bool BeginRetirement();
@@ -150,7 +142,6 @@ class LogEngine::Impl {
   absl::Status MoveEntries();
   void SettleRetirement();
   void PutBackRetirement();
-  void Recycle(SegmentNo segment);
   bool HintRetirement();
   bool WriteWatermark();
   bool WatchSpace();
@@ -179,22 +170,19 @@ class LogEngine::Impl {
   std::unique_ptr<Store> store_;
   EntryFileDirectory file_directory_;
   uint64_t log_id_ = 0;
-  bool opened_ = false;
-  SegmentNo retired_;               // While opening: segments up to this one had retired before.
-  std::vector<SegmentNo> useless_;  // While opening: segments without content.
+  struct Opening {
+    SegmentNo retired;               // Segments up to this one had retired before.
+    std::vector<SegmentNo> useless;  // Segments without content.
+  };
+  std::optional<Opening> opening_ = Opening{};  // Until Open() has succeeded.
 
   // Locking spins briefly before it sleeps, so that the writer does not have to wait for submitting
   // threads.
   absl::Mutex mutex_;
   absl::Status failure_;
   GroupTable groups_;
-  std::deque<std::unique_ptr<Round>> rounds_;  // The last one accepts writes, the others wait.
-  std::vector<std::unique_ptr<Round>> spare_rounds_;
+  RoundQueue rounds_{config_.round_bytes_max};
   std::vector<uint32_t> offsets_;  // Offsets of one write; a member to reuse its memory.
-  size_t queued_bytes_ = 0;
-  FrameNo large_write_frame_;  // The frame with the last large write.
-  FrameNo next_frame_;
-  FrameNo synced_;                 // All frames up to this one are written and durable.
   bool retirement_waits_ = false;  // A retirement waits until a frame is synced.
   std::atomic<bool> wants_maintenance_ = false;
   LiveSegments segments_;
@@ -210,46 +198,27 @@ class LogEngine::Impl {
   std::atomic<bool> short_of_space_ = false;
   // The next round waits for a segment because the disk is full.
   std::atomic<bool> waits_for_segment_ = false;
-  // The next segment could not be created because the disk is full.
-  std::atomic<bool> lacks_next_segment_ = false;
 
-  std::mutex files_mutex_;
-  std::unique_ptr<SegmentFiles> files_;
-  std::shared_ptr<Segment> ready_;
-  bool out_of_space_ = false;  // A segment could not be created.
-  bool took_space_ = false;    // Space was used since the last check of the free space.
-  // For GetStats(), which must not wait for files_mutex_.
-  std::atomic<uint64_t> files_bytes_ = 0;
-  std::atomic<uint64_t> files_free_ = 0;
-
+  SegmentSupply supply_;
   SegmentWriter writer_;
 
   std::atomic<bool> wants_space_ = false;
   std::atomic<bool> leaves_segment_early_ = false;  // Tells the writer to start the next segment.
-  struct Relief {
-    base::MonotonicTime at;
-    SegmentNo through;        // All segments up to this one retire.
-    uint64_t user_bytes = 0;  // Bytes written by users until then.
-  };
-  std::optional<Relief> relief_;  // The last relief.
-  // The estimated size of the entries that have died in the store since the last `reclaim_` began.
-  // A previous process may have left any amount.
-  std::atomic<uint64_t> freed_bytes_ = ReclaimBytesMin();
-  struct Reclaim {
-    base::MonotonicTime since;
-    SegmentNo through;  // The store learns of the dead entries when this segment retires.
-  };
-  std::optional<Reclaim> reclaim_;
+  SpaceRelief relief_{ReclaimBytesMin()};
 
   std::optional<Retirement> retirement_;
   std::vector<EntryFile> new_files_;  // Written for the oldest segment, which has not retired yet.
-  // The earliest time of the next retirement, after the store had no room.
-  base::MonotonicTime retires_from_;
-  SegmentNo hinted_;  // The last segment for which groups were notified.
-  std::unique_ptr<WatermarkFile> watermark_;
-  FrameNo watermark_value_;
-  base::MonotonicTime watermark_at_;
-  base::MonotonicTime space_at_;
+  struct NextRetirement {
+    base::MonotonicTime not_before;  // After the store had no room.
+    SegmentNo hinted;                // The last segment for which groups were notified.
+  };
+  NextRetirement next_retirement_;
+  struct Watermark {
+    std::unique_ptr<WatermarkFile> file;
+    FrameNo value;
+    base::MonotonicTime written_at;
+  };
+  Watermark watermark_;
   std::unique_ptr<DiskSpaceMonitor> space_;
 };
 

@@ -9,12 +9,6 @@
 namespace warren::log {
 namespace {
 
-constexpr absl::Duration kSpaceInterval = absl::Seconds(1);
-constexpr absl::Duration kFreeSpaceInterval = absl::Seconds(10);
-// A busy log retires its segments within this time, and so frees dead entries without extra writes.
-constexpr absl::Duration kReclaimAfter = absl::Seconds(10);
-// Time for groups to write their snapshots after they were told that a segment will retire.
-constexpr absl::Duration kSnapshotsTake = absl::Seconds(1);
 // Number of groups and entries that a retirement processes while it holds the lock: about a
 // millisecond.
 constexpr size_t kCaptureSlice = 4096;
@@ -49,50 +43,26 @@ bool LogEngine::Impl::PrepareNext() {
     if (segments_.full() > config_.segments_kept || RetirementsNeedTheSpace()) return false;
     if (segments_.size() == 0) urgency = Urgency::kWriteWaits;  // A new node.
   }
-  const std::lock_guard lock(files_mutex_);
-  if (ready_ != nullptr || out_of_space_) return false;
-  At(LogStep::kRecycle, Moment::kBefore);
-  absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(urgency);
-  lacks_next_segment_ = absl::IsResourceExhausted(made.status());
-  if (made.ok()) {
-    took_space_ = true;
-    ready_ = *std::move(made);
-    files_->TrimFree(0);
-    CountFiles();
-    At(LogStep::kRecycle, Moment::kAfter);
-    return true;
-  }
-  if (absl::IsResourceExhausted(made.status())) {
-    out_of_space_ = true;
-  } else {
-    Fail(made.status());
-  }
-  return false;
-}
-
-void LogEngine::Impl::CountFiles() {
-  files_bytes_ = files_->bytes_on_disk();
-  files_free_ = files_->files_free() + (ready_ != nullptr ? 1 : 0);
+  const absl::StatusOr<bool> made =
+      supply_.Prepare(urgency, [this] { At(LogStep::kRecycle, Moment::kBefore); });
+  if (!made.ok()) Fail(made.status());
+  if (made.value_or(false)) At(LogStep::kRecycle, Moment::kAfter);
+  return made.value_or(false);
 }
 
 // ---- Retirement
 
-// The bytes of dead entries are released only when their segment retires, or when the store
-// receives a newer snapshot of their group with a retiring segment. Publishers, which fill the
-// segments, are blocked while the disk is full, and a quiet node has none. So this function asks
-// all groups for snapshots, makes the writer start the next segment, and retires the segments
-// before it.
 bool LogEngine::Impl::BeginFreeingSpace() {
   const base::MonotonicTime now = platform_.clock->Now();
-  if (relief_ && now - relief_->at < kFreeSpaceInterval) return false;
+  if (relief_.IsRecent(now)) return false;
   const bool reclaims = IsReclaimDue(now);
   if (!reclaims && !wants_space_ && !short_of_space_) return false;
   std::vector<raft::GroupId> concerned;
   {
     const absl::MutexLock lock(&mutex_);
-    const bool has_news = reclaims || !relief_ || relief_->user_bytes != stats_.user_bytes;
+    const bool has_news = reclaims || relief_.HasNews(stats_.user_bytes);
     if (segments_.size() == 0 || !has_news) return false;
-    relief_ = {.at = now, .through = segments_.newest(), .user_bytes = stats_.user_bytes};
+    relief_.Begin(now, segments_.newest(), stats_.user_bytes);
     for (const auto& [no, group] : groups_.groups()) {
       if (!group->places().empty()) concerned.push_back(group->id());
     }
@@ -100,7 +70,7 @@ bool LogEngine::Impl::BeginFreeingSpace() {
   leaves_segment_early_ = true;
   if (reclaims) {
     const absl::MutexLock lock(&mutex_);
-    OpenRound().must_sync = true;  // The writer changes the segment only for a round.
+    rounds_.Open().must_sync = true;  // The writer changes the segment only for a round.
   }
   if (!concerned.empty()) platform_.listener->OnRetirementNear(concerned);
   return true;
@@ -109,34 +79,30 @@ bool LogEngine::Impl::BeginFreeingSpace() {
 // Returns true once if many entries of the store have died, and the store has not learned that in
 // the usual way.
 bool LogEngine::Impl::IsReclaimDue(base::MonotonicTime now) {
-  if (!reclaim_.has_value()) {
+  std::optional<SegmentNo> through;
+  {
     const absl::MutexLock lock(&mutex_);
-    if (freed_bytes_ < ReclaimBytesMin() || segments_.size() == 0) return false;
-    freed_bytes_ = 0;
-    reclaim_ = {.since = now, .through = segments_.newest()};
+    if (segments_.size() > 0) through = relief_.TakeReclaim(now, segments_.newest());
   }
-  if (now - reclaim_->since < kReclaimAfter) return false;
-  const SegmentNo through = std::exchange(reclaim_, std::nullopt)->through;
-  if (store_->GetStats().bytes_on_disk < ReclaimBytesMin()) return false;
+  if (!through || store_->GetStats().bytes_on_disk < ReclaimBytesMin()) return false;
   const absl::MutexLock lock(&mutex_);
-  return segments_.oldest().segment->life.number <= through;
+  return segments_.oldest().segment->life.number <= *through;
 }
 
 // A retirement needs space before it frees any. So the last free bytes must not become segments,
 // until those that existed when the disk became full have retired.
 bool LogEngine::Impl::RetirementsNeedTheSpace() const {
-  return short_of_space_ && relief_ && segments_.full() > 0 &&
-         segments_.oldest().segment->life.number <= relief_->through &&
-         relief_->through < segments_.newest();
+  return short_of_space_ && segments_.full() > 0 &&
+         relief_.Includes(segments_.oldest().segment->life.number) &&
+         !relief_.Includes(segments_.newest());
 }
 
 bool LogEngine::Impl::IsRetirementDue() const {
   const base::MonotonicTime now = platform_.clock->Now();
-  if (segments_.full() == 0 || now < retires_from_) return false;
+  if (segments_.full() == 0 || now < next_retirement_.not_before) return false;
   // Without space for a new segment, the file of the oldest one must be reused.
-  if (segments_.full() > config_.segments_kept || lacks_next_segment_) return true;
-  return relief_ && segments_.oldest().segment->life.number <= relief_->through &&
-         now - relief_->at >= kSnapshotsTake;
+  if (segments_.full() > config_.segments_kept || supply_.lacks_next()) return true;
+  return relief_.IsDue(segments_.oldest().segment->life.number, now);
 }
 
 bool LogEngine::Impl::HintRetirement() {
@@ -145,8 +111,8 @@ bool LogEngine::Impl::HintRetirement() {
     const absl::MutexLock lock(&mutex_);
     if (segments_.full() < config_.segments_kept || segments_.full() == 0) return false;
     const LiveSegments::Oldest oldest = segments_.oldest();
-    if (oldest.segment->life.number <= hinted_) return false;
-    hinted_ = oldest.segment->life.number;
+    if (oldest.segment->life.number <= next_retirement_.hinted) return false;
+    next_retirement_.hinted = oldest.segment->life.number;
     for (const auto& [no, group] : groups_.groups()) {
       if (group->places().TouchesUpTo(oldest.last)) concerned.push_back(group->id());
     }
@@ -176,9 +142,9 @@ bool LogEngine::Impl::BeginRetirement() {
 // moves.
 bool LogEngine::Impl::CaptureSlice(Retirement& retirement) {
   const absl::MutexLock lock(&mutex_);
-  retirement.as_of = next_frame_ - 1;
+  retirement.as_of = rounds_.latest();
   // The capture does not include later writes.
-  if (!rounds_.empty()) rounds_.back()->closed = true;
+  rounds_.CloseLast();
   auto next = groups_.groups().upper_bound(retirement.captured);
   for (size_t looked_at = 0; next != groups_.groups().end(); ++next) {
     if (looked_at >= kCaptureSlice) return true;
@@ -206,9 +172,9 @@ bool LogEngine::Impl::CaptureSlice(Retirement& retirement) {
 bool LogEngine::Impl::FinishRetirement() {
   {
     const absl::MutexLock lock(&mutex_);
-    if (synced_ < retirement_->as_of) {
+    if (rounds_.synced() < retirement_->as_of) {
       retirement_waits_ = true;
-      for (const std::unique_ptr<Round>& round : rounds_) round->must_sync = true;
+      rounds_.HurryAll();
       return false;
     }
   }
@@ -219,19 +185,14 @@ bool LogEngine::Impl::FinishRetirement() {
     if (!absl::IsResourceExhausted(moved)) {
       Fail(moved);
     } else {
-      const std::lock_guard lock(files_mutex_);
-      const size_t spare_files = files_->files_free();
-      files_->TrimFree(0);
-      CountFiles();
-      if (files_->files_free() < spare_files) return true;  // Try again, with their space.
-      retires_from_ = platform_.clock->Now() + kSpaceInterval;
-      out_of_space_ = true;
+      if (supply_.DeleteSpareFiles()) return true;  // Try again, with their space.
+      next_retirement_.not_before = platform_.clock->Now() + DiskSpaceMonitor::kInterval;
     }
     return false;
   }
   SettleRetirement();
   retirement_.reset();
-  if (!Has<PlantedBug::kRecycleBeforeMoveSynced>()) Recycle(segment);
+  if (!Has<PlantedBug::kRecycleBeforeMoveSynced>()) supply_.Recycle(segment);
   At(LogStep::kRetire, Moment::kAfter);
   return true;
 }
@@ -239,7 +200,8 @@ bool LogEngine::Impl::FinishRetirement() {
 absl::Status LogEngine::Impl::MoveEntries() {
   WARREN_RETURN_IF_ERROR(WriteEntryFiles(*retirement_));
   ReadWanted(*retirement_);
-  if (Has<PlantedBug::kRecycleBeforeMoveSynced>()) Recycle(retirement_->segment->life.number);
+  if (Has<PlantedBug::kRecycleBeforeMoveSynced>())
+    supply_.Recycle(retirement_->segment->life.number);
   return store_->Apply(retirement_->move, [this](StorePoint point) {
     switch (point) {
       case StorePoint::kBeforeFlush:
@@ -254,20 +216,12 @@ absl::Status LogEngine::Impl::MoveEntries() {
   });
 }
 
-void LogEngine::Impl::Recycle(SegmentNo segment) {
-  const std::lock_guard lock(files_mutex_);
-  took_space_ = true;  // By the store.
-  files_->Release(segment);
-  if (ready_ != nullptr) files_->TrimFree(0);
-  CountFiles();
-}
-
 // Updates the groups: their entries and snapshots are in the store now.
 void LogEngine::Impl::SettleRetirement() {
   const absl::MutexLock lock(&mutex_);
   const Retirement& done = *retirement_;
   stats_.user_bytes_moved += done.user_bytes_moved;
-  const FrameNo latest = next_frame_ - 1;
+  const FrameNo latest = rounds_.latest();
   for (const EntryFile& file : std::exchange(new_files_, {})) AddEntryFile(file, latest);
   for (const GroupRecord& record : done.move.groups) {
     GroupState* const group = groups_.Find(record.no);
@@ -310,32 +264,26 @@ bool LogEngine::Impl::WriteWatermark() {
   FrameNo synced;
   {
     const absl::MutexLock lock(&mutex_);
-    synced = Has<PlantedBug::kWatermarkAheadOfSync>() ? next_frame_ - 1 : synced_;
+    synced = Has<PlantedBug::kWatermarkAheadOfSync>() ? rounds_.latest() : rounds_.synced();
   }
-  if (synced <= watermark_value_ || now - watermark_at_ < config_.watermark_interval) return false;
-  watermark_at_ = now;
-  if (const absl::Status written = watermark_->Write({.log_id = log_id_, .frame = synced});
+  if (synced <= watermark_.value || now - watermark_.written_at < config_.watermark_interval)
+    return false;
+  watermark_.written_at = now;
+  if (const absl::Status written = watermark_.file->Write({.log_id = log_id_, .frame = synced});
       !written.ok()) {
     Fail(written);
     return false;
   }
-  watermark_value_ = synced;
+  watermark_.value = synced;
   return true;
 }
 
 bool LogEngine::Impl::WatchSpace() {
   const base::MonotonicTime now = platform_.clock->Now();
-  bool wanting = false;
-  bool took_space = false;
-  {
-    const std::lock_guard lock(files_mutex_);
-    wanting = std::exchange(out_of_space_, false);
-    took_space = std::exchange(took_space_, false);
-  }
-  if (!wanting && !took_space && now - space_at_ < kSpaceInterval) return false;
-  space_at_ = now;
-  const bool gave_up = wanting && space_->GiveUpReserve();
-  if (!wanting) space_->Look();
+  const SegmentSupply::SpaceNews news = supply_.TakeSpaceNews();
+  if (!space_->TakeTurn(now, /*urgent=*/news.has_run_out || news.was_used)) return false;
+  const bool gave_up = news.has_run_out && space_->GiveUpReserve();
+  if (!news.has_run_out) space_->Look();
   ReportDiskSpace();
   return gave_up;
 }

@@ -71,13 +71,10 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
   WARREN_RETURN_IF_ERROR(OpenEntryFiles());
   WARREN_RETURN_IF_ERROR(AddLiveSegments(scan));
   WARREN_RETURN_IF_ERROR(BeginNewSegment(scan));
-  {
-    const std::lock_guard lock(files_mutex_);
-    CountFiles();
-  }
-  opened_ = true;
+  supply_.FinishOpening();
+  opening_.reset();
   space_->Look();
-  space_at_ = platform_.clock->Now();
+  space_->TakeTurn(platform_.clock->Now(), /*urgent=*/true);
   ReportDiskSpace();
   DescribeRecovery(scan, recovery);
   return absl::OkStatus();
@@ -124,17 +121,17 @@ absl::Status LogEngine::Impl::OpenStore(Store::Contents* contents) {
 }
 
 absl::Status LogEngine::Impl::OpenWatermark(bool log_exists, LogScanInput* input) {
-  WARREN_ASSIGN_OR_RETURN(watermark_,
+  WARREN_ASSIGN_OR_RETURN(watermark_.file,
                           WatermarkFile::Open(platform_.files, config_.directory + "/log",
                                               /*read_only=*/false));
   input->watermark = FrameNo();
-  if (watermark_->found().has_value()) {
-    if (watermark_->found()->log_id != log_id_) {
+  if (watermark_.file->found().has_value()) {
+    if (watermark_.file->found()->log_id != log_id_) {
       return absl::FailedPreconditionError(
           absl::StrCat("log: the watermark in ", config_.directory, "/log belongs to another log"));
     }
-    input->watermark = watermark_->found()->frame;
-  } else if (watermark_->damaged() || (watermark_->created() && log_exists)) {
+    input->watermark = watermark_.file->found()->frame;
+  } else if (watermark_.file->damaged() || (watermark_.file->created() && log_exists)) {
     input->watermark = std::nullopt;
   }
   return absl::OkStatus();
@@ -142,7 +139,7 @@ absl::Status LogEngine::Impl::OpenWatermark(bool log_exists, LogScanInput* input
 
 absl::Status LogEngine::Impl::OpenSegments(const Store::Contents& contents, LogScan* scan) {
   LogScanInput input;
-  input.retired = retired_ = contents.log.retired;
+  input.retired = opening_->retired = contents.log.retired;
   input.bug = platform_.bug;
   SegmentFilesConfig config;
   config.directory = config_.directory + "/log";
@@ -161,8 +158,9 @@ absl::Status LogEngine::Impl::OpenSegments(const Store::Contents& contents, LogS
   for (const GroupRecord& record : contents.groups) {
     if (input.watermark.has_value()) input.watermark = std::max(*input.watermark, record.as_of);
   }
-  WARREN_ASSIGN_OR_RETURN(files_, SegmentFiles::Open(platform_.files, config));
-  input.unreadable = files_->unreadable();
+  WARREN_ASSIGN_OR_RETURN(auto files, SegmentFiles::Open(platform_.files, config));
+  supply_.Open(std::move(files));
+  input.unreadable = supply_.files().unreadable();
   WARREN_RETURN_IF_ERROR(ReadSegments(&input));
   *scan = Assemble(std::move(input));
   return absl::OkStatus();
@@ -171,20 +169,21 @@ absl::Status LogEngine::Impl::OpenSegments(const Store::Contents& contents, LogS
 // The latest segment is read first: its first frame tells where the previous segment ends, and the
 // rest of that need not be read.
 absl::Status LogEngine::Impl::ReadSegments(LogScanInput* input) {
-  std::vector<SegmentHeader> found = files_->Found();
+  std::vector<SegmentHeader> found = supply_.files().Found();
   std::reverse(found.begin(), found.end());
-  files_->SetNext(std::max(input->retired, found.empty() ? SegmentNo() : found.front().number) + 1);
+  supply_.files().SetNext(
+      std::max(input->retired, found.empty() ? SegmentNo() : found.front().number) + 1);
   AlignedBuffer memory;
   FrameHeader successor;
   for (const SegmentHeader& life : found) {
     if (life.number <= input->retired) {
-      files_->Release(life.number);
+      supply_.files().Release(life.number);
       continue;
     }
     const bool ends = successor.predecessor_segment == life.number;
     const uint32_t end = successor.predecessor_block + successor.predecessor_blocks;
     WARREN_ASSIGN_OR_RETURN(const std::string_view raw,
-                            files_->Load(life.number, &memory, ends ? end : UINT32_MAX));
+                            supply_.files().Load(life.number, &memory, ends ? end : UINT32_MAX));
     const SegmentScan& scan = input->segments.emplace_back(ScanSegment(life, raw, platform_.bug));
     if (!scan.frames.empty()) successor = scan.frames.front().found.header;
   }
@@ -195,8 +194,8 @@ absl::Status LogEngine::Impl::ReadSegments(LogScanInput* input) {
 // Segments with frames are kept; all others contain nothing that is needed.
 absl::Status LogEngine::Impl::AddLiveSegments(const LogScan& scan) {
   std::set<SegmentNo> useless;
-  for (const SegmentHeader& life : files_->Found()) {
-    if (life.number > retired_) useless.insert(life.number);
+  for (const SegmentHeader& life : supply_.files().Found()) {
+    if (life.number > opening_->retired) useless.insert(life.number);
   }
   const std::set<SegmentNo> readable = useless;
   for (const FoundFrame& frame : scan.frames) {
@@ -207,12 +206,13 @@ absl::Status LogEngine::Impl::AddLiveSegments(const LogScan& scan) {
     if (!added.ok()) return added;
     segments_.AddFrame(frame.header.number, frame.block, UserBytes(frame));
   }
-  useless_.assign(useless.begin(), useless.end());
+  opening_->useless.assign(useless.begin(), useless.end());
   return absl::OkStatus();
 }
 
 absl::Status LogEngine::Impl::AddLiveSegment(SegmentNo number) {
-  WARREN_ASSIGN_OR_RETURN(std::shared_ptr<const Segment> segment, files_->OpenForReading(number));
+  WARREN_ASSIGN_OR_RETURN(std::shared_ptr<const Segment> segment,
+                          supply_.files().OpenForReading(number));
   // If the previous process was killed, its last frames may be only in the memory of the operating
   // system or the disk. They must be durable before the host learns of them.
   WARREN_RETURN_IF_ERROR(segment->file->Sync());
@@ -224,9 +224,8 @@ absl::Status LogEngine::Impl::AddLiveSegment(SegmentNo number) {
 // mistaken for damage. The first frame of the new segment records the result of this recovery, so
 // that it is durable before it is reported, and repeats the directory of the last frame.
 absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
-  next_frame_ = std::max(scan.next, FrameNo(1));
-  synced_ = next_frame_ - 1;
-  watermark_value_ = synced_;  // Covers only existing frames.
+  rounds_.ContinueAt(std::max(scan.next, FrameNo(1)));
+  watermark_.value = rounds_.synced();  // Covers only existing frames.
   if (!scan.frames.empty()) {
     const FoundFrame& last = scan.frames.back();
     SegmentWriter::Predecessor predecessor;
@@ -238,7 +237,7 @@ absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
     writer_.SetPredecessor(std::move(predecessor));
   }
   auto first = std::make_unique<Round>();
-  const FrameNo number = first->number = next_frame_;
+  const FrameNo number = first->number = rounds_.latest() + 1;
   const bool damaged = !scan.whole || !scan.damage.empty();
   // On a full disk, the new segment must be an existing file. After damage, all files are kept
   // until the first frame has recorded the losses.
@@ -255,11 +254,11 @@ absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
     }
     Item item;
     item.kind = ItemKind::kRecovered;
-    item.through = next_frame_ - 1;
+    item.through = rounds_.latest();
     first->frame.Add(item);
   }
   if (damaged || !scan.frames.empty()) {
-    next_frame_ = next_frame_ + 1;
+    rounds_.TakeNumber();
     if (!MakeRoom(first->frame) || !WriteFrame(std::move(first), LogStep::kSeal)) {
       const absl::Status failed = failure();
       return !failed.ok() ? failed
@@ -267,16 +266,17 @@ absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
                                 "log: not enough disk space in ", config_.directory,
                                 " for a segment of ", config_.segment_bytes, " bytes"));
     }
-    WARREN_RETURN_IF_ERROR(watermark_->Write({.log_id = log_id_, .frame = number}));
-    watermark_value_ = number;
+    WARREN_RETURN_IF_ERROR(watermark_.file->Write({.log_id = log_id_, .frame = number}));
+    watermark_.value = number;
   }
-  WARREN_RETURN_IF_ERROR(files_->QuarantineUnreadable());
+  WARREN_RETURN_IF_ERROR(supply_.files().QuarantineUnreadable());
   ReleaseUseless();
   return absl::OkStatus();
 }
 
 void LogEngine::Impl::ReleaseUseless() {
-  for (const SegmentNo useless : std::exchange(useless_, {})) files_->Release(useless);
+  for (const SegmentNo useless : std::exchange(opening_->useless, {}))
+    supply_.files().Release(useless);
 }
 
 void LogEngine::Impl::DescribeRecovery(const LogScan& scan, Recovery* recovery) {
@@ -302,7 +302,7 @@ void LogEngine::Impl::DescribeRecovery(const LogScan& scan, Recovery* recovery) 
                         {{"directory", config_.directory},
                          {"groups", groups_.size()},
                          {"frames", scan.frames.size()},
-                         {"direct_io", files_->caching() == Caching::kDirect ? "yes" : "no"}});
+                         {"direct_io", supply_.caching() == Caching::kDirect ? "yes" : "no"}});
 }
 
 }  // namespace warren::log

@@ -341,8 +341,9 @@ LogStats LogEngine::Impl::GetStats() {
   stats.store_bytes_moved = stored.bytes_moved;
   stats.store_bytes_compacted = stored.bytes_compacted;
   stats.segments = segments_.size();
-  stats.segments_free = files_free_;
-  stats.bytes_on_disk = files_bytes_ + stored.bytes_on_disk + stats.entry_file_bytes_on_disk;
+  stats.segments_free = supply_.files_free();
+  stats.bytes_on_disk =
+      supply_.bytes_on_disk() + stored.bytes_on_disk + stats.entry_file_bytes_on_disk;
   stats.cache_bytes = recent_.bytes() + recent_with_files_.bytes();
   stats.groups = groups_.size();
   stats.short_of_space = short_of_space_;

@@ -26,49 +26,21 @@ void LogEngine::Impl::Fail(const absl::Status& why) {
 
 // ---- Segments
 
-std::shared_ptr<Segment> LogEngine::Impl::TakeReady() {
-  const std::lock_guard lock(files_mutex_);
-  if (ready_ == nullptr) {
-    absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(Urgency::kWriteWaits);
-    if (made.ok()) {
-      ready_ = *std::move(made);
-    } else if (absl::IsResourceExhausted(made.status())) {
-      out_of_space_ = true;  // Maintenance releases the reserve and retires segments.
-      lacks_next_segment_ = true;
-      return nullptr;
-    } else {
-      Fail(made.status());
-      return nullptr;
-    }
-  }
-  out_of_space_ = false;
-  lacks_next_segment_ = false;
-  took_space_ = true;
-  std::shared_ptr<Segment> taken = std::exchange(ready_, nullptr);
-  CountFiles();
-  return taken;
-}
-
-bool LogEngine::Impl::LeavesSegmentEarly() {
-  if (!leaves_segment_early_) return false;
-  // Another thread may be creating a file.
-  const std::unique_lock lock(files_mutex_, std::try_to_lock);
-  return lock.owns_lock() && ready_ != nullptr;
-}
-
 // Starts the next segment if the frame does not fit, or if the current segment must retire.
 bool LogEngine::Impl::MakeRoom(const FrameBuilder& frame) {
   const bool fits = writer_.Fits(frame);
-  if (fits && !LeavesSegmentEarly()) return true;
+  if (fits && !(leaves_segment_early_ && supply_.IsReadyNow())) return true;
   {
     const absl::MutexLock lock(&mutex_);
     // Wait until the store has caught up. Not while opening, because nothing could retire then; and
     // not if a retirement waits for this round, since that would be a deadlock.
-    const bool may_wait = opened_ && !retirement_waits_;
+    const bool may_wait = !opening_ && !retirement_waits_;
     const bool has_enough = segments_.size() >= config_.segments_max || RetirementsNeedTheSpace();
     if (has_enough && may_wait) return fits;
   }
-  const std::shared_ptr<Segment> segment = TakeReady();
+  const absl::StatusOr<std::shared_ptr<Segment>> next = supply_.Take();
+  if (!next.ok()) Fail(next.status());
+  const std::shared_ptr<Segment> segment = next.value_or(nullptr);
   waits_for_segment_ = segment == nullptr;
   if (segment == nullptr) return false;
   writer_.Switch(segment);
@@ -89,28 +61,22 @@ bool LogEngine::Impl::CompleteWhatMayBeLost() {
   std::vector<Completion> completions;
   {
     const absl::MutexLock lock(&mutex_);
-    completions.swap(rounds_.front()->completions);
+    completions.swap(rounds_.front().completions);
   }
   if (completions.empty()) return false;
   platform_.listener->OnCompleted(completions);
   return true;
 }
 
-bool LogEngine::Impl::NextRoundLingers() const {
-  if (rounds_.size() != 1) return false;
-  const Round& next = *rounds_.front();
-  return !next.must_sync && !next.closed && next.bytes() < config_.round_bytes_max;
-}
-
 LogProgress LogEngine::Impl::GetProgress() {
   const absl::MutexLock lock(&mutex_);
-  const uint64_t unsynced = (next_frame_ - 1) - synced_;
-  return {.rounds = stats_.rounds, .is_waiting = unsynced > (NextRoundLingers() ? 1U : 0U)};
+  const uint64_t unsynced = rounds_.latest() - rounds_.synced();
+  return {.rounds = stats_.rounds, .is_waiting = unsynced > (rounds_.Lingers() ? 1U : 0U)};
 }
 
 void LogEngine::Impl::Probe() {
   const absl::MutexLock lock(&mutex_);
-  if (failure_.ok() && !short_of_space_) OpenRound().must_sync = true;
+  if (failure_.ok() && !short_of_space_) rounds_.Open().must_sync = true;
 }
 
 bool LogEngine::Impl::WriteRound() {
@@ -119,17 +85,13 @@ bool LogEngine::Impl::WriteRound() {
   {
     const absl::MutexLock lock(&mutex_);
     if (!failure_.ok() || rounds_.empty()) return false;
-    lingers = NextRoundLingers();
-    if (!lingers) {
-      round = std::move(rounds_.front());
-      rounds_.pop_front();
-    }
+    lingers = rounds_.Lingers();
+    if (!lingers) round = rounds_.Take();
   }
   if (lingers) return CompleteWhatMayBeLost();
-  if (!MakeRoom(round->frame)) {  // The round remains the next one to write.
+  if (!MakeRoom(round->frame)) {
     const absl::MutexLock lock(&mutex_);
-    round->closed = true;  // A retirement may have captured the groups including this round.
-    rounds_.push_front(std::move(round));
+    rounds_.PutBack(std::move(round));
     return false;
   }
   return WriteFrame(std::move(round), LogStep::kSync);
@@ -143,24 +105,24 @@ bool LogEngine::Impl::Seal() {
     waiting = !rounds_.empty();
     if (!failure_.ok() || (!waiting && writer_.sealed())) return false;
     if (waiting) {
-      rounds_.front()->must_sync = true;
+      rounds_.front().must_sync = true;
     } else {
-      seal->number = next_frame_;
-      next_frame_ = next_frame_ + 1;
+      seal->number = rounds_.TakeNumber();
     }
   }
   if (waiting) return WriteRound();
   const FrameNo number = seal->number;
   if (MakeRoom(seal->frame)) return WriteFrame(std::move(seal), LogStep::kSeal);
   const absl::MutexLock lock(&mutex_);
-  if (next_frame_ == number + 1) next_frame_ = number;  // The number was not used.
+  rounds_.ReturnNumber(number);
   return false;
 }
 
 bool LogEngine::Impl::WriteFrame(std::unique_ptr<Round> round, LogStep step) {
   At(step, Moment::kBefore);
-  // Only this thread changes synced_, so reading it needs no lock.
-  const absl::StatusOr<uint32_t> block = writer_.Write(round->number, synced_, round->frame);
+  // Only this thread changes that number, so reading it needs no lock.
+  const absl::StatusOr<uint32_t> block =
+      writer_.Write(round->number, rounds_.synced(), round->frame);
   if (!block.ok()) {
     Fail(block.status());
     return false;
@@ -185,7 +147,6 @@ bool LogEngine::Impl::WriteFrame(std::unique_ptr<Round> round, LogStep step) {
 std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, uint32_t block,
                                                  absl::Duration sync_took) {
   std::vector<Completion> completions = std::move(round->completions);
-  const size_t bytes = round->bytes() - round->large_write_bytes;
   const absl::MutexLock lock(&mutex_);
   ++stats_.rounds;
   ++stats_.syncs;
@@ -194,25 +155,20 @@ std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, u
   stats_.bytes_written = writer_.bytes_written();
   stats_.user_bytes += round->user_bytes;
   segments_.AddFrame(round->number, block, round->user_bytes);
-  synced_ = round->number;
+  rounds_.OnSynced(*round);
   if (std::exchange(retirement_waits_, false)) wants_maintenance_ = true;
-  queued_bytes_ -= std::min(queued_bytes_, bytes);
   for (const GroupNo no : round->with_bodies) {
     if (GroupState* const group = groups_.Find(no); group != nullptr) {
       std::erase_if(group->unwritten_bodies, [group, this](const auto& body) {
         const std::optional<EntryLocation> place = group->places().Find(body.first);
-        return !place.has_value() || place->frame <= synced_;
+        return !place.has_value() || place->frame <= rounds_.synced();
       });
     }
   }
   for (RecentEntries* const recent : {&recent_, &recent_with_files_}) {
-    recent->Evict(synced_, [this](GroupNo no) { return groups_.Find(no); });
+    recent->Evict(rounds_.synced(), [this](GroupNo no) { return groups_.Find(no); });
   }
-  constexpr size_t kSpareRounds = 2;
-  if (spare_rounds_.size() < kSpareRounds) {
-    round->Reset();
-    spare_rounds_.push_back(std::move(round));
-  }
+  rounds_.Recycle(std::move(round));
   return completions;
 }
 

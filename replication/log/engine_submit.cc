@@ -47,35 +47,16 @@ absl::Status LogEngine::Impl::CheckAdmission(size_t bytes, const Write& write) {
   }
   const size_t bytes_max = config_.queued_bytes_max * (write.is_urgent ? 2 : 1);
   const bool is_full =
-      IsLarge(bytes) ? large_write_frame_ > synced_ : queued_bytes_ + bytes > bytes_max;
+      IsLarge(bytes) ? rounds_.HasLargeWrite() : rounds_.queued_bytes() + bytes > bytes_max;
   if (is_full) {
     ++stats_.refused;
-    if (!rounds_.empty())
-      rounds_.back()->must_sync = true;  // It has waited long enough for more writes.
+    rounds_.HurryLast();  // It has waited long enough for more writes.
     if (IsLarge(bytes)) return absl::ResourceExhaustedError("log: another large write is pending");
-    return absl::ResourceExhaustedError(
-        absl::StrCat("log: ", queued_bytes_, " bytes are waiting to be written; the maximum is ",
-                     config_.queued_bytes_max));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "log: ", rounds_.queued_bytes(), " bytes are waiting to be written; the maximum is ",
+        config_.queued_bytes_max));
   }
   return absl::OkStatus();
-}
-
-Round& LogEngine::Impl::OpenRound() {
-  if (!rounds_.empty() && !rounds_.back()->closed &&
-      rounds_.back()->bytes() < config_.round_bytes_max) {
-    return *rounds_.back();
-  }
-  std::unique_ptr<Round> round;
-  if (spare_rounds_.empty()) {
-    round = std::make_unique<Round>();
-  } else {
-    round = std::move(spare_rounds_.back());
-    spare_rounds_.pop_back();
-  }
-  round->number = next_frame_;
-  next_frame_ = next_frame_ + 1;
-  rounds_.push_back(std::move(round));
-  return *rounds_.back();
 }
 
 absl::Status LogEngine::Impl::Create(raft::GroupId id, const raft::Recovered& first,
@@ -104,7 +85,7 @@ absl::Status LogEngine::Impl::Create(raft::GroupId id, const raft::Recovered& fi
   WARREN_RETURN_IF_ERROR(CheckSize(write));
   WARREN_RETURN_IF_ERROR(CheckWrite(*group, write));
   At(LogStep::kCreate, Moment::kBefore);
-  Round& round = OpenRound();
+  Round& round = rounds_.Open();
   Item item;
   item.kind = ItemKind::kCreate;
   item.group = group->no();
@@ -126,7 +107,7 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   deletion.is_urgent = true;
   WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(deletion), deletion));
   At(LogStep::kDestroy, Moment::kBefore);
-  Round& round = OpenRound();
+  Round& round = rounds_.Open();
   const size_t before = round.bytes();
   Item item;
   item.kind = ItemKind::kDestroy;
@@ -134,14 +115,14 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   round.frame.Add(item);
   round.completions.push_back({.group = id, .ticket = ticket});
   round.must_sync = true;
-  queued_bytes_ += round.bytes() - before;
+  rounds_.OnAdded(round.bytes() - before);
   RecentOf(*group).Forget(*group);
   for (const EntryFile& file : group->entry_files.files()) {
     dead_files_.push_back({.file = file, .frame = round.number});
   }
   if (group->NeededInStore() > 0) {
-    freed_bytes_ +=
-        group->uses_files ? ReclaimBytesMin() : group->live_bytes.value_or(ReclaimBytesMin());
+    relief_.OnFreed(group->uses_files ? ReclaimBytesMin()
+                                      : group->live_bytes.value_or(ReclaimBytesMin()));
   }
   groups_.Destroy(*group, round.number);
   At(LogStep::kDestroy, Moment::kAfter);
@@ -157,7 +138,7 @@ absl::Status LogEngine::Impl::Submit(Write&& write) {
   WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(write), write));
   WARREN_RETURN_IF_ERROR(CheckSize(write));
   WARREN_RETURN_IF_ERROR(CheckWrite(*group, write));
-  Carry(*group, std::move(write), OpenRound());
+  Carry(*group, std::move(write), rounds_.Open());
   return absl::OkStatus();
 }
 
@@ -177,7 +158,7 @@ void LogEngine::Impl::CountFreed(GroupState& group, uint64_t stored,
   const std::optional<uint64_t> before = std::exchange(group.live_bytes, live_bytes);
   if (stored == 0 || group.NeededInStore() >= stored) return;
   const bool is_known = before.has_value() && live_bytes.has_value();
-  freed_bytes_ += is_known ? *before - std::min(*before, *live_bytes) : ReclaimBytesMin();
+  relief_.OnFreed(is_known ? *before - std::min(*before, *live_bytes) : ReclaimBytesMin());
 }
 
 void LogEngine::Impl::Carry(GroupState& group, Write write, Round& round) {
@@ -200,10 +181,9 @@ void LogEngine::Impl::Carry(GroupState& group, Write write, Round& round) {
   round.completions.push_back({.group = write.group, .ticket = write.ticket});
   round.must_sync = round.must_sync || !write.may_be_lost;
   if (is_large) {
-    large_write_frame_ = round.number;
-    round.large_write_bytes = round.bytes() - before;
+    rounds_.OnLargeWrite(round, round.bytes() - before);
   } else {
-    queued_bytes_ += round.bytes() - before;
+    rounds_.OnAdded(round.bytes() - before);
   }
 }
 

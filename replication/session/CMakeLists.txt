@@ -48,6 +48,7 @@ warren_test(
     session_random_test.cc
     session_settle_test.cc
     session_test.cc
+    session_timing_test.cc
     take_up_test.cc
     pending_commands_test.cc
   DEPS warren::session warren::session_testing warren::test_support)

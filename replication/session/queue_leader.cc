@@ -388,7 +388,8 @@ void QueueLeader::Stop(NodeId leader) {
   for (const Proposal& each : batch_) give_up(each.origin);
   for (const Peek& each : peeks_) give_up(each.asker);
   // The next leader repeats only the others.
-  if (unkept_letters_ > 0) sinks_.dead_letters->OnDeadLettersLost(group_->group(), unkept_letters_);
+  if (dead_letters_.unkept() > 0)
+    sinks_.dead_letters->OnDeadLettersLost(group_->group(), dead_letters_.unkept());
 }
 
 }  // namespace warren::replication

@@ -19,6 +19,7 @@
 #include "replication/protocol/message.h"
 #include "replication/protocol/state_machine.h"
 #include "replication/session/content_reader.h"
+#include "replication/session/dead_letter_line.h"
 #include "replication/session/leader_sessions.h"
 #include "replication/session/queue_events.h"
 #include "replication/session/queue_replica.h"
@@ -76,7 +77,7 @@ class QueueLeader {
   void AddClaims(base::IntervalSet* claims) const;
   bool HasClaims() const;
   // Without those that the machine keeps, and counts itself.
-  size_t pending_letters() const { return unkept_letters_; }
+  size_t pending_letters() const { return dead_letters_.unkept(); }
 
   // Returns the answer to a request whose command had these effects.
   static Reply ResultOf(const queue::Command& command, const queue::Effects& effects);
@@ -198,18 +199,13 @@ class QueueLeader {
   // When to suspect the sessions of the previous leader that have not attached to this one.
   std::optional<raft::LogTime> unclaimed_at_;
   std::optional<Vacancy> vacancy_;
-  base::Ring<queue::DeadLetter> dead_letters_;  // Not passed to the sink yet.
-  // Number of the first ones whose contents were requested while the sink had room.
-  size_t dead_letters_requested_ = 0;
-  std::shared_ptr<void> dead_letter_room_;  // For these contents.
+  DeadLetterLine dead_letters_;
   absl::Duration dead_letter_retry_ = config_.busy_retry;
-  size_t unkept_letters_ = 0;  // Those of `dead_letters_` without `confirm`.
-  uint64_t dead_letters_passed_ = 0;
   struct Removal {
     raft::Index after;  // The last entry that was pending at the first request.
     raft::LogTime asked_at;
     raft::LogTime moved_at;  // When `passed` last changed.
-    // Values of `dead_letters_passed_`: at the last request, and at which the removal proceeds.
+    // Values of DeadLetterLine::passed(): at the last request, and at which the removal proceeds.
     uint64_t passed = 0;
     std::optional<uint64_t> awaited{};
     bool is_granted = false;  // The sender treats the queue as deleted.

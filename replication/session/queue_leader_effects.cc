@@ -205,10 +205,7 @@ void QueueLeader::SendDeliveries(const queue::Effects& effects) {
 
 void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
   if (sinks_.dead_letters == nullptr) return;
-  for (const queue::DeadLetter& letter : effects.dead_letters) {
-    dead_letters_.PushBack(letter);
-    if (!letter.confirm) ++unkept_letters_;
-  }
+  for (const queue::DeadLetter& letter : effects.dead_letters) dead_letters_.Add(letter);
 }
 
 void QueueLeader::ReportUse(const queue::Command& command, const queue::Effects& effects) {
@@ -273,7 +270,7 @@ void QueueLeader::AddClaims(base::IntervalSet* claims) const {
   const auto claim = [claims](queue::Position position) {
     claims->InsertRange(position.entry.value(), position.entry.value());
   };
-  for (const queue::DeadLetter& letter : dead_letters_) claim(letter.position);
+  for (const queue::DeadLetter& letter : dead_letters_.letters()) claim(letter.position);
   for (const Peek& peek : peeks_) claim(peek.message.position);
   for (const queue::Discard& each : unread_discards_) claim(each.position);
 }
@@ -285,7 +282,7 @@ bool QueueLeader::HasClaims() const {
 
 void QueueLeader::PumpDeadLetters() {
   if (dead_letters_.empty()) return;
-  dead_letter_room_ = nullptr;
+  dead_letters_.set_room(nullptr);
   const auto has_room = [this] {
     if (sinks_.dead_letters->HasRoom(group_->group())) {
       dead_letter_retry_ = config_.busy_retry;
@@ -298,46 +295,44 @@ void QueueLeader::PumpDeadLetters() {
   };
   // Requested contents are passed on even if there is no room now. Otherwise the cache would drop
   // them, and they would be read again.
-  size_t left = has_room() ? dead_letters_.size() : dead_letters_requested_;
+  size_t left = has_room() ? dead_letters_.size() : dead_letters_.requested();
   if (constexpr size_t kBatchMax = 16'384; left > kBatchMax) {
     left = kBatchMax;
     RetryAfter(config_.busy_retry);
   }
   std::vector<DeadLetterWithContent> ready;
   for (; left > 0; --left) {
-    const queue::DeadLetter& letter = dead_letters_.front();
+    const queue::DeadLetter& letter = dead_letters_.letters().front();
     const ContentReader::Found found = reader_.Find(raft::Index(letter.position.entry.value()));
     if (found.entry != nullptr && letter.position.slot < found.entry->slots()) {
       ready.push_back({.letter = letter, .content = found.entry->Content(letter.position.slot)});
     } else if (found.entry == nullptr && !found.gone) {
-      dead_letters_requested_ = std::max<size_t>(dead_letters_requested_, 1);
+      dead_letters_.set_requested(std::max<size_t>(dead_letters_.requested(), 1));
       break;
     }
-    if (!letter.confirm) --unkept_letters_;
-    dead_letters_.PopFront();
-    ++dead_letters_passed_;
-    if (dead_letters_requested_ > 0) --dead_letters_requested_;
+    dead_letters_.PassFirst();
   }
   if (!ready.empty()) sinks_.dead_letters->OnDeadLetters(group_->group(), ready);
   if (dead_letters_.empty()) return;
-  RequestDeadLetters(has_room() ? config_.read_ahead_entries_max : dead_letters_requested_);
+  RequestDeadLetters(has_room() ? config_.read_ahead_entries_max : dead_letters_.requested());
 }
 
 void QueueLeader::RequestDeadLetters(size_t letters_max) {
   letters_max = std::min(letters_max, dead_letters_.size());
   uint64_t bytes = 0;
   raft::Index previous;
-  for (dead_letters_requested_ = 0; dead_letters_requested_ < letters_max;
-       ++dead_letters_requested_) {
-    const raft::Index index(dead_letters_[dead_letters_requested_].position.entry.value());
+  size_t requested = 0;
+  for (; requested < letters_max; ++requested) {
+    const raft::Index index(dead_letters_.letters()[requested].position.entry.value());
     if (std::exchange(previous, index) == index) continue;
     if (bytes >= config_.dead_letter_read_bytes_max) break;
     bytes += group_->EntryBytesMax(index);
     reader_.Find(index);
   }
+  dead_letters_.set_requested(requested);
   // An entry that cannot be read must not keep the room of other queues.
   if (bytes > 0 && !reader_.HasFailed())
-    dead_letter_room_ = sinks_.dead_letters->Reserve(group_->group(), bytes);
+    dead_letters_.set_room(sinks_.dead_letters->Reserve(group_->group(), bytes));
 }
 
 void QueueLeader::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries) {

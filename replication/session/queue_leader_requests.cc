@@ -57,7 +57,8 @@ bool QueueLeader::DelaysRemoval() {
   }
   // Further attempts of returned letters are no progress.
   const bool was_pending = removal.passed < removal.awaited.value_or(UINT64_MAX);
-  if (std::exchange(removal.passed, dead_letters_passed_) != dead_letters_passed_ && was_pending)
+  if (std::exchange(removal.passed, dead_letters_.passed()) != dead_letters_.passed() &&
+      was_pending)
     removal.moved_at = now;
   const bool may_reject = machine_->config().dead_letter != queue::DeadLetterStrategy::kNone &&
                           machine_->GetCounts().leased > 0 && applied_ < removal.after;
@@ -66,7 +67,7 @@ bool QueueLeader::DelaysRemoval() {
   if (!removal.awaited && !may_reject) removal.awaited = removal.passed + letters;
   const bool is_pending =
       !removal.awaited || returned > 0 || (removal.passed < *removal.awaited && letters > 0);
-  const bool awaits_turn = was_pending && unkept_letters_ > 0 && !reader_.HasFailed();
+  const bool awaits_turn = was_pending && dead_letters_.unkept() > 0 && !reader_.HasFailed();
   const uint64_t back_off = returned > 0 ? machine_->config().dead_letter_retry_max : 0;
   if (is_pending && (awaits_turn || now < removal.moved_at + back_off + kRemovalStallMaxUs))
     return true;

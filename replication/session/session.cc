@@ -12,14 +12,8 @@ namespace {
 
 // Maximum size of messages between BeginBatch() and EndBatch().
 constexpr size_t kBatchBytesMax = size_t{8} << 20;
-// Maximum number of doublings of the timeout for silent leaders.
-constexpr uint32_t kSilenceDoublings = 10;
-// The leader gets one more answer_timeout for each this many bytes that it must replicate.
-constexpr size_t kBytesPerAnswerTimeout = size_t{16} << 20;
 // A settlement is delayed by at most this part of its consumer's timeout.
 constexpr int kDelaysPerTimeoutMin = 100;
-
-queue::Publish& Batch(queue::Command& command) { return std::get<queue::Publish>(command); }
 
 }  // namespace
 
@@ -38,51 +32,40 @@ Session::Impl::Impl(const SessionConfig& config, SessionId id, GroupId group,
 
 // ---- Publishing ---------------------------------------------------------------------------------
 
-bool Session::Impl::CanPublish() const {
-  return TakesCommands() && unresolved_bytes_ < config_.unresolved_bytes_max &&
-         unresolved_messages_ < config_.unresolved_messages_max;
-}
+bool Session::Impl::CanPublish() const { return TakesCommands() && window_.HasRoom(config_); }
 
 PublishId Session::Impl::Publish(queue::NewMessage&& message, base::BytesChain&& content) {
   if (together_ ? !TakesCommands() : !CanPublish()) {
-    must_report_room_ = must_report_room_ || TakesCommands();
+    if (TakesCommands()) window_.set_awaited(true);
     return PublishId();
   }
   const size_t bytes = content.size();
   if (bytes > config_.message_bytes_max) return PublishId();
-  if (together_ && batch_bytes_ + bytes > kBatchBytesMax) SealBatch();
-  std::vector<queue::NewMessage>& messages = Batch(batch_).messages;
-  messages.push_back(std::move(message));
-  contents_.push_back(std::move(content));
-  batch_bytes_ += bytes;
-  unresolved_bytes_ += bytes;
-  ++unresolved_messages_;
-  last_publish_ = last_publish_ + 1;
+  if (together_ && batch_.bytes() + bytes > kBatchBytesMax) SealBatch();
+  batch_.Add(std::move(message), std::move(content), bytes);
+  const PublishId id = window_.Add(bytes);
   const size_t bytes_max = together_ ? kBatchBytesMax : config_.batch_bytes_max;
-  if (messages.size() >= config_.batch_messages_max || batch_bytes_ >= bytes_max) {
+  if (batch_.size() >= config_.batch_messages_max || batch_.bytes() >= bytes_max) {
     SealBatch();
     Send();
   }
-  return last_publish_;
+  return id;
 }
 
 void Session::Impl::LetWait() {
   const absl::Duration interval = config_.batch_interval;
-  if (interval <= absl::ZeroDuration() || patient_messages_ >= contents_.size()) return;
-  if (patient_messages_++ > 0) return;
-  const base::MonotonicTime now = host_->Now();
-  batch_due_ = now + (interval - now.SinceZero() % interval);
+  if (interval > absl::ZeroDuration() && batch_.LetWait()) batch_.SetDue(host_->Now(), interval);
 }
 
 bool Session::Impl::BatchWaits() const {
-  return batch_due_ && patient_messages_ == contents_.size() &&
-         contents_.size() < config_.waiting_messages_max && host_->Now() < *batch_due_;
+  return batch_.MayWait() && batch_.size() < config_.waiting_messages_max &&
+         host_->Now() < *batch_.due();
 }
 
 bool Session::Impl::BeginBatch() {
   if (!TakesCommands()) return true;
   if (!CanPublish()) {
-    must_report_room_ = true;
+    window_.set_awaited(true);
     return false;
   }
   SealBatch();
@@ -96,22 +79,14 @@ void Session::Impl::EndBatch() {
 }
 
 void Session::Impl::SealBatch() {
-  queue::Publish& batch = Batch(batch_);
-  if (batch.messages.empty()) return;
-  const auto count = static_cast<uint32_t>(batch.messages.size());
-  batch.stamp = NextStamp();
+  if (batch_.size() == 0) return;
   UnresolvedCommand command;
-  command.payload = PackContents(batch_, contents_);
   command.epoch = epoch_;
-  command.messages = count;
-  command.first_message = last_publish_.value() - count + 1;
-  command.bytes = batch_bytes_;
+  command.messages = static_cast<uint32_t>(batch_.size());
+  command.first_message = window_.last().value() - command.messages + 1;
+  command.bytes = batch_.bytes();
+  command.payload = batch_.Seal(NextStamp());
   commands_.Push(std::move(command));
-  batch.messages.clear();
-  contents_.clear();
-  batch_bytes_ = 0;
-  patient_messages_ = 0;
-  batch_due_.reset();
 }
 
 // ---- Other commands -----------------------------------------------------------------------------
@@ -165,13 +140,14 @@ void Session::Impl::CancelConsumer(ConsumerNumber consumer, CancelOptions option
   if (booked->cancel != SessionNumber()) return;  // Already cancelled.
   SealBatch();  // The consumer receives messages that were published before.
   // The next single active consumer must get returned messages before newer ones.
-  const bool has_returns = std::ranges::any_of(settles_, [consumer](const queue::Settlement& each) {
-    return each.consumer == consumer && each.verdict != queue::Verdict::kSettle;
-  });
+  const bool has_returns =
+      std::ranges::any_of(settles_.list, [consumer](const queue::Settlement& each) {
+        return each.consumer == consumer && each.verdict != queue::Verdict::kSettle;
+      });
   // The queue may be deleted with this consumer.
-  const bool has_dead_letters = std::ranges::any_of(settles_, [](const queue::Settlement& each) {
-    return each.verdict == queue::Verdict::kDeadLetter;
-  });
+  const bool has_dead_letters = std::ranges::any_of(
+      settles_.list,
+      [](const queue::Settlement& each) { return each.verdict == queue::Verdict::kDeadLetter; });
   if (options.returns_leases || has_dead_letters || (booked->active && has_returns)) SealSettles();
   booked->cancel = AddCommand(queue::CancelConsumer{.stamp = {},
                                                     .consumer = consumer,
@@ -213,18 +189,18 @@ GetId Session::Impl::Get(bool auto_settle, bool ignores_consumers) {
 
 bool Session::Impl::Settle(const queue::Settlement& wanted) {
   if (!TakesCommands()) return false;
-  const bool was_empty = settles_.empty();
-  const bool held_all = consumers_.Settle(wanted, settles_);
-  if (settles_.size() >= config_.settlements_max) SealSettles();
-  if (settles_.empty()) return held_all;
+  const bool was_empty = settles_.list.empty();
+  const bool held_all = consumers_.Settle(wanted, settles_.list);
+  if (settles_.list.size() >= config_.settlements_max) SealSettles();
+  if (settles_.list.empty()) return held_all;
   if (!MayWait(wanted)) {
-    settle_by_.reset();
+    settles_.due.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
-    settle_by_ = host_->Now() + config_.settle_delay;
+    settles_.due = host_->Now() + config_.settle_delay;
     // Shares the round of the node's waiting batches.
     const absl::Duration interval = config_.batch_interval;
     if (interval > absl::ZeroDuration() && 2 * interval <= config_.settle_delay) {
-      settle_by_ = *settle_by_ - settle_by_->SinceZero() % interval;
+      settles_.due = *settles_.due - settles_.due->SinceZero() % interval;
     }
   }
   return held_all;
@@ -245,22 +221,22 @@ bool Session::Impl::MayWait(const queue::Settlement& settlement) {
 
 bool Session::Impl::AreSettlesDue() const {
   const bool is_more_said = next_send_ < commands_.next();
-  return is_more_said || !settle_by_ || host_->Now() >= *settle_by_;
+  return is_more_said || !settles_.due || host_->Now() >= *settles_.due;
 }
 
 void Session::Impl::SealSettles() {
-  for (size_t at = 0; at < settles_.size();) {
-    const size_t end = std::min(settles_.size(), at + config_.settlements_max);
+  for (size_t at = 0; at < settles_.list.size();) {
+    const size_t end = std::min(settles_.list.size(), at + config_.settlements_max);
     UnresolvedCommand command;
-    command.settled.assign(settles_.begin() + static_cast<ptrdiff_t>(at),
-                           settles_.begin() + static_cast<ptrdiff_t>(end));
+    command.settled.assign(settles_.list.begin() + static_cast<ptrdiff_t>(at),
+                           settles_.list.begin() + static_cast<ptrdiff_t>(end));
     queue::Settle settle;
     settle.settlements = command.settled;
     AddCommand(std::move(settle), std::move(command));
     at = end;
   }
-  settles_.clear();
-  settle_by_.reset();
+  settles_.list.clear();
+  settles_.due.reset();
 }
 
 void Session::Impl::CatchUp() {
@@ -272,7 +248,7 @@ void Session::Impl::CatchUp() {
 }
 
 void Session::Impl::CompleteCatchUps() {
-  const bool is_over = state_ == State::kEnded || given_up_;
+  const bool is_over = state_ == State::kEnded || HasGivenUp();
   while (!catch_ups_.empty() && (is_over || catch_ups_.front().last <= commands_.applied())) {
     const bool lost = catch_ups_.front().lost_settlements != consumers_.lost_settlements();
     catch_ups_.pop_front();
@@ -282,7 +258,7 @@ void Session::Impl::CompleteCatchUps() {
 
 void Session::Impl::Close() {
   if (!TakesCommands()) return;
-  closing_ = true;
+  ending_ = Ending::kClosing;
 }
 
 // ---- Sending ------------------------------------------------------------------------------------
@@ -290,25 +266,23 @@ void Session::Impl::Close() {
 void Session::Impl::Flush() {
   if (state_ == State::kEnded) return;
   // Before the batch, so that its confirms imply that the queue has executed the settlements.
-  if (std::exchange(must_send_settles_, false)) SealSettles();
-  const bool is_full = batch_bytes_ >= config_.batch_bytes_max;
+  if (std::exchange(settles_.are_wanted, false)) SealSettles();
+  const bool is_full = batch_.bytes() >= config_.batch_bytes_max;
   if ((commands_.open_publishes() == 0 && !BatchWaits()) || is_full) SealBatch();
-  if (!settles_.empty() && commands_.open_settles() == 0 && AreSettlesDue()) SealSettles();
-  if (closing_) {
+  if (!settles_.list.empty() && commands_.open_settles() == 0 && AreSettlesDue()) SealSettles();
+  if (IsClosing()) {
     SealBatch();
     SealSettles();
   }
   Send();
-  if (closing_ && commands_.empty() && gets_.empty() && state_ == State::kAttached && !detaching_) {
+  if (IsClosing() && commands_.empty() && gets_.empty() && state_ == State::kAttached &&
+      !detaching_) {
     SendDetach();
   }
   if (!IsOwed()) {
-    owed_until_.reset();
-  } else if (!owed_until_) {
-    // If the leader is only busy, repeating everything would make that worse.
-    const auto timeouts = static_cast<int64_t>(1 + unresolved_bytes_ / kBytesPerAnswerTimeout);
-    owed_until_ = host_->Now() +
-                  config_.answer_timeout * (timeouts << std::min(silences_, kSilenceDoublings));
+    answer_.Stop();
+  } else if (!answer_.deadline()) {
+    answer_.Start(config_, window_.bytes(), host_->Now());
   }
 }
 
@@ -342,7 +316,7 @@ void Session::Impl::SendOne(SessionNumber number, UnresolvedCommand& command) {
               SessionCommand{.session = id_,
                              .epoch = epoch_,
                              .number = number,
-                             .again = number <= attached_at_,
+                             .again = number <= attachment_.began_at,
                              .shard = host_->shard(),
                              .payload = command.payload});
 }

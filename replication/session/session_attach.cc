@@ -1,6 +1,5 @@
 // Session: finding the leader, attaching, losing the leader, and ending.
 #include <algorithm>
-#include <initializer_list>
 #include <optional>
 #include <utility>
 
@@ -12,36 +11,19 @@ namespace {
 
 // Number of hints that are followed immediately. Later ones are delayed like other attempts.
 constexpr uint32_t kImmediateAttempts = 4;
-// Maximum number of doublings of the timeout of an attempt.
-constexpr uint32_t kTimeoutDoublings = 10;
 // With the default answer_timeout, the last probe ends 30 s after the command was sent.
 constexpr uint32_t kProbesMax = 3;
-
-std::optional<base::MonotonicTime> Earliest(
-    std::initializer_list<std::optional<base::MonotonicTime>> times) {
-  std::optional<base::MonotonicTime> earliest;
-  for (const auto& time : times) {
-    if (time && (!earliest || *time < *earliest)) earliest = time;
-  }
-  return earliest;
-}
 
 }  // namespace
 
 void Session::Impl::Start() {
-  searching_since_ = host_->Now();
+  attempts_.BeginSearch(host_->Now());
   AttachTo(search_.Next(NodeId()));
 }
 
 void Session::Impl::Search(State state) {
-  if (state_ == State::kAttached) searching_since_ = host_->Now();
+  if (state_ == State::kAttached) attempts_.BeginSearch(host_->Now());
   state_ = state;
-}
-
-absl::Duration Session::Impl::Delay() const {
-  absl::Duration delay = config_.retry_min;
-  for (uint32_t i = 1; i < attempts_ && delay < config_.retry_max; ++i) delay *= 2;
-  return std::min(delay, config_.retry_max);
 }
 
 // Starts a new epoch, so that commands that another leader may still process cannot be mistaken for
@@ -51,52 +33,51 @@ void Session::Impl::AttachTo(NodeId target) {
   Search(State::kAttaching);
   target_ = target;
   epoch_ = epoch_ + 1;
-  next_sequence_ = 1;
-  detaching_ = is_probing_ = false;
-  owed_until_.reset();
+  attachment_.next_sequence = 1;
+  detaching_ = false;
+  answer_.EndProbe();
+  answer_.Stop();
   hold_until_.reset();
-  const uint32_t doublings = std::min(attach_timeouts_, kTimeoutDoublings);
-  deadline_ = host_->Now() + config_.attach_timeout * (1 << doublings);
-  ++attempts_;
+  attempts_.OnAttempt(config_, host_->Now());
   queue::AttachSession attach{.session = id_, .epoch = epoch_, .held = {}};
   if (!base::IsPlanted<SessionPlantedBug::kLeaseLostOnAttach>(config_.planted_bug)) {
     attach.held = consumers_.Present();
   }
-  host_->Send(
-      target_, group_,
-      SessionCommand{.session = id_,
-                     .epoch = epoch_,
-                     .number = {},
-                     .again = false,
-                     .shard = host_->shard(),
-                     .payload = has_sent_ ? PackTakeUp(attach, known_) : PackCommand(attach)});
+  host_->Send(target_, group_,
+              SessionCommand{.session = id_,
+                             .epoch = epoch_,
+                             .number = {},
+                             .again = false,
+                             .shard = host_->shard(),
+                             .payload = has_sent_ ? PackTakeUp(attach, attachment_.epoch)
+                                                  : PackCommand(attach)});
 }
 
 void Session::Impl::AttachLater(NodeId target, absl::Duration delay) {
   Search(State::kWaiting);
   target_ = target;
-  owed_until_.reset();
+  answer_.Stop();
   hold_until_.reset();
-  deadline_ = host_->Now() + delay;
+  attempts_.WaitUntil(host_->Now() + delay);
 }
 
 void Session::Impl::AttachNext() {
   const NodeId next = search_.Next(target_);
-  if (given_up_ && host_->IsRemoved(next)) {
+  if (HasGivenUp() && host_->IsRemoved(next)) {
     return End(absl::UnavailableError("the queue's node was removed from the cluster"));
   }
-  if (attempts_ == 0) {
+  if (attempts_.count() == 0) {
     AttachTo(next);
   } else {
-    AttachLater(next, Delay());
+    AttachLater(next, attempts_.NextDelay(config_));
   }
 }
 
 void Session::Impl::AttachAgain(NodeId target) {
-  if (attempts_ < kImmediateAttempts) {
+  if (attempts_.count() < kImmediateAttempts) {
     AttachTo(target);
   } else {
-    AttachLater(target, Delay());
+    AttachLater(target, attempts_.NextDelay(config_));
   }
 }
 
@@ -109,12 +90,12 @@ bool Session::Impl::Probe() {
   };
   const bool awaits_get = std::ranges::any_of(gets_, &PendingGet::auto_settle);
   const bool may_lose = awaits_get || std::ranges::any_of(consumers_.all(), settles);
-  if (!may_lose || silences_ > kProbesMax) return false;
-  owed_until_.reset();
+  if (!may_lose || answer_.silences() > kProbesMax) return false;
+  answer_.Stop();
   const SessionNumber last = next_send_ - 1;
   // Nothing is left to repeat. The leader has executed the Get, and is reading its message.
   if (last <= commands_.applied()) return awaits_get;
-  if (std::exchange(is_probing_, true)) return false;
+  if (!answer_.BeginProbe()) return false;
   SendOne(last, *commands_.Find(last));
   return true;
 }
@@ -123,13 +104,13 @@ void Session::Impl::OnNode(NodeId node, NodeNews news) {
   if (state_ == State::kEnded) return;
   // The returning node may be the leader or know it, so there is no reason to wait.
   if (news == NodeNews::kTrusted && state_ != State::kAttached && search_.IsMember(node)) {
-    attempts_ = 0;
+    attempts_.Hurry();
     return AttachTo(node);
   }
   if (node != target_) return;
   switch (news) {
     case NodeNews::kSuspected:
-      attempts_ = 0;  // A new leader will be elected soon.
+      attempts_.Hurry();  // A new leader will be elected soon.
       AttachNext();
       return;
     case NodeNews::kBroken:
@@ -145,11 +126,11 @@ std::optional<base::MonotonicTime> Session::Impl::NextDeadline() const {
   switch (state_) {
     case State::kWaiting:
     case State::kAttaching:
-      return deadline_;
+      return attempts_.deadline();
     case State::kAttached:
-      return Earliest({hold_until_, owed_until_,
-                       commands_.open_settles() == 0 ? settle_by_ : std::nullopt,
-                       commands_.open_publishes() == 0 ? batch_due_ : std::nullopt});
+      return base::Earliest({hold_until_, answer_.deadline(),
+                             commands_.open_settles() == 0 ? settles_.due : std::nullopt,
+                             commands_.open_publishes() == 0 ? batch_.due() : std::nullopt});
     case State::kEnded:
       return std::nullopt;
   }
@@ -160,21 +141,18 @@ void Session::Impl::Advance() {
   const base::MonotonicTime now = host_->Now();
   switch (state_) {
     case State::kWaiting:
-      if (now >= deadline_) AttachTo(target_);
+      if (now >= attempts_.deadline()) AttachTo(target_);
       return;
     case State::kAttaching:
-      if (now < deadline_) return;
+      if (now < attempts_.deadline()) return;
       // Each attempt makes the answer to the previous one worthless. The silence of a suspected
       // node says nothing about the time that an answer needs.
-      if (host_->Trusts(target_)) ++attach_timeouts_;
+      if (host_->Trusts(target_)) attempts_.OnTimeout();
       AttachNext();
       return;
     case State::kAttached:
       if (hold_until_ && now >= *hold_until_) Flush();
-      if (owed_until_ && now >= *owed_until_) {
-        ++silences_;
-        if (!Probe()) AttachNext();
-      }
+      if (answer_.CountSilence(now) && !Probe()) AttachNext();
       return;
     case State::kEnded:
       return;
@@ -183,9 +161,8 @@ void Session::Impl::Advance() {
 
 // Attaches once more when a leader is available, and detaches immediately.
 void Session::Impl::GiveUp() {
-  if (state_ == State::kEnded || given_up_) return;
-  given_up_ = true;
-  closing_ = true;
+  if (state_ == State::kEnded || HasGivenUp()) return;
+  ending_ = Ending::kGivenUp;
   FailUnanswered(queue::Refusal::kNone);
   next_send_ = commands_.first();
   consumers_ = {};
@@ -216,16 +193,15 @@ void Session::Impl::FailUnanswered(queue::Refusal reason) {
     const UnresolvedCommand& command = *commands_.Find(at);
     if (command.IsPublish() && !command.answered) tell(command.first_message, command.messages);
   }
-  if (!contents_.empty()) {
-    tell(last_publish_.value() - contents_.size() + 1, contents_.size());
+  if (batch_.size() > 0) {
+    tell(window_.last().value() - batch_.size() + 1, batch_.size());
   }
   for (const PendingGet& get : gets_) {
     events_.Got({.id = get.id, .kind = GetOutcome::Kind::kUnknown, .message = {}});
   }
   gets_.clear();
-  contents_.clear();
-  batch_ = queue::Publish();
-  settles_.clear();
+  batch_.Clear();
+  settles_.list.clear();
   commands_ = {};
   CompleteCatchUps();
 }

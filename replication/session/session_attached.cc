@@ -14,15 +14,15 @@ bool Session::Impl::IsAnother(const AttachedSession& attached) const {
 
 void Session::Impl::OnAttached(const AttachedSession& attached) {
   state_ = State::kAttached;
-  known_ = epoch_;
-  attempts_ = attach_timeouts_ = 0;
-  if (given_up_) return;  // Flush() detaches it.
+  attachment_.epoch = epoch_;
+  attempts_.OnAttached();
+  if (HasGivenUp()) return;  // Flush() detaches it.
   if (IsAnother(attached)) {
     SendDetach();
     End(absl::DataLossError("the queue has lost results that it reported to this session"));
     return;
   }
-  attached_at_ = attached.number;
+  attachment_.began_at = attached.number;
   OnApplied(attached.number);
   if (base::IsPlanted<SessionPlantedBug::kPublishAppliedTwice>(config_.planted_bug)) {
     PublishAgainUnderNewNumber(attached.number);
@@ -99,7 +99,7 @@ void Session::Impl::RepairCredit(ConsumerNumber number, const KnownConsumer& kno
     const UnresolvedCommand* command = commands_.Find(at);
     if (command != nullptr && command->consumer == number) expected += command->credit;
   }
-  if (consumer->credit_left <= expected || closing_) return;
+  if (consumer->credit_left <= expected || IsClosing()) return;
   const uint64_t lost = std::min<uint64_t>(consumer->credit_left - expected, UINT32_MAX);
   UnresolvedCommand command;
   command.consumer = number;

@@ -10,10 +10,13 @@
 #include <vector>
 
 #include "replication/session/leader_search.h"
+#include "replication/session/open_batch.h"
 #include "replication/session/pending_commands.h"
+#include "replication/session/publish_window.h"
 #include "replication/session/session.h"
 #include "replication/session/session_consumers.h"
 #include "replication/session/session_events.h"
+#include "replication/session/session_timing.h"
 
 namespace warren::replication {
 
@@ -30,7 +33,7 @@ class Session::Impl {
   void SetConsumerTimeout(queue::Span timeout) { consumer_timeout_ = timeout; }
   std::optional<base::MonotonicTime> searching_since() const {
     if (state_ == State::kAttached || state_ == State::kEnded) return std::nullopt;
-    return searching_since_;
+    return attempts_.since();
   }
 
   // session.cc
@@ -44,7 +47,7 @@ class Session::Impl {
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
   GetId Get(bool auto_settle, bool ignores_consumers);
   bool Settle(const queue::Settlement& wanted);
-  void SendSettlements() { must_send_settles_ = true; }
+  void SendSettlements() { settles_.are_wanted = true; }
   void CatchUp();
   void Close();
   void GiveUp();
@@ -62,7 +65,7 @@ class Session::Impl {
 
   void Notify() {
     events_.Notify(listener_);
-    if (given_up_) listener_ = nullptr;
+    if (HasGivenUp()) listener_ = nullptr;
   }
 
  private:
@@ -72,6 +75,8 @@ class Session::Impl {
     kAttached,
     kEnded,
   };
+  // After GiveUp(), the session only detaches from the queue.
+  enum class Ending : uint8_t { kNone, kClosing, kGivenUp };
   struct PendingGet {
     GetId id;
     SessionNumber number;
@@ -81,7 +86,9 @@ class Session::Impl {
   };
 
   // session.cc
-  bool TakesCommands() const { return state_ != State::kEnded && !closing_; }
+  bool IsClosing() const { return ending_ != Ending::kNone; }
+  bool HasGivenUp() const { return ending_ == Ending::kGivenUp; }
+  bool TakesCommands() const { return state_ != State::kEnded && !IsClosing(); }
   queue::Stamp NextStamp() const;
   SessionNumber AddCommand(queue::Command command, UnresolvedCommand unresolved = {});
   bool BatchWaits() const;
@@ -102,7 +109,6 @@ class Session::Impl {
   void AttachNext();  // Tries another member after a delay.
   void AttachAgain(NodeId target);
   bool Probe();  // Returns false if the session must give up its silent leader.
-  absl::Duration Delay() const;
   void FailUnanswered(queue::Refusal reason);
   void End(const absl::Status& why);
 
@@ -137,19 +143,16 @@ class Session::Impl {
   // ---- The connection to the leader
   State state_ = State::kWaiting;
   NodeId target_;
-  base::MonotonicTime deadline_;
-  // Used in the states kWaiting and kAttaching.
-  base::MonotonicTime searching_since_;
-  uint32_t attempts_ = 0;         // Attempts to attach since the session was last attached.
-  uint32_t damaged_ = 0;          // Consecutive refusals because of damage.
-  uint32_t attach_timeouts_ = 0;  // Attempts since the last attachment that got no answer.
-  uint32_t silences_ = 0;         // Consecutive leaders that did not answer in time.
-  bool is_probing_ = false;       // The leader has not answered Probe() yet.
-  SessionEpoch epoch_;            // The epoch of the last attempt.
-  SessionEpoch known_;            // The last epoch that is known to have been attached.
-  uint64_t next_sequence_ = 1;    // The next outcome's number in this epoch.
-  SessionNumber attached_at_;     // The last command that was executed when this epoch began.
-  std::optional<base::MonotonicTime> owed_until_;  // Deadline for the leader's next answer.
+  AttachAttempts attempts_;  // Used in the states kWaiting and kAttaching.
+  AnswerWatch answer_;
+  uint32_t damaged_ = 0;  // Consecutive refusals because of damage.
+  SessionEpoch epoch_;    // The epoch of the last attempt.
+  struct Attachment {
+    SessionEpoch epoch;          // The last one that is known to have been attached.
+    SessionNumber began_at;      // The last command that was executed when it began.
+    uint64_t next_sequence = 1;  // The number of the next outcome.
+  };
+  Attachment attachment_;
   // The leader was busy: send nothing before this time.
   std::optional<base::MonotonicTime> hold_until_;
 
@@ -157,28 +160,23 @@ class Session::Impl {
   PendingCommands commands_;
   SessionNumber next_send_{1};
   bool has_sent_ = false;  // Whether any numbered command was sent, in any epoch.
-  queue::Command batch_ = queue::Publish();
-  std::vector<base::BytesChain> contents_;  // The contents of batch_.
-  size_t batch_bytes_ = 0;
-  size_t patient_messages_ = 0;  // The messages in batch_ for which LetWait() was called.
-  std::optional<base::MonotonicTime> batch_due_;  // Set if there are any.
-  bool together_ = false;                         // Between BeginBatch() and EndBatch().
-  std::vector<queue::Settlement> settles_;
-  // When to send settles_. Not set if there are none, or if they are urgent.
-  std::optional<base::MonotonicTime> settle_by_;
-  bool must_send_settles_ = false;  // In the next Flush().
+  OpenBatch batch_;
+  PublishWindow window_;
+  bool together_ = false;  // Between BeginBatch() and EndBatch().
+  struct OpenSettlements {
+    std::vector<queue::Settlement> list;
+    // When to send them. Not set if there are none, or if they are urgent.
+    std::optional<base::MonotonicTime> due;
+    bool are_wanted = false;  // By SendSettlements(), in the next Flush().
+  };
+  OpenSettlements settles_;
   struct PendingCatchUp {
     SessionNumber last;             // The last command before the call of CatchUp().
     uint64_t lost_settlements = 0;  // SessionConsumers::lost_settlements() at that call.
   };
   std::deque<PendingCatchUp> catch_ups_;  // Ordered by command.
-  PublishId last_publish_;
   GetId last_get_;
-  size_t unresolved_bytes_ = 0;
-  uint32_t unresolved_messages_ = 0;
-  bool must_report_room_ = false;  // Publish() has refused a message, so OnRoom() must be called.
-  bool closing_ = false;
-  bool given_up_ = false;  // After GiveUp(): only detaches from the queue. closing_ is set too.
+  Ending ending_ = Ending::kNone;
   bool detaching_ = false;
 
   SessionConsumers consumers_;

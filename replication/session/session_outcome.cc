@@ -47,11 +47,11 @@ void Session::Impl::OnRefused(NodeId from, const SessionRefused& refused) {
       return;
     case SessionRefusal::kBusy:
       if (state_ == State::kAttaching) {
-        AttachLater(from, std::max(refused.retry_after, Delay()));
+        AttachLater(from, std::max(refused.retry_after, attempts_.NextDelay(config_)));
       } else if (refused.number < next_send_ && refused.number >= commands_.first()) {
         next_send_ = refused.number;
         hold_until_ = host_->Now() + refused.retry_after;
-        owed_until_.reset();
+        answer_.Stop();
       }
       return;
     case SessionRefusal::kGap:
@@ -72,7 +72,7 @@ void Session::Impl::OnRefused(NodeId from, const SessionRefused& refused) {
         End(absl::InternalError(
             "the leader repeatedly received damaged messages from this session"));
       } else {
-        AttachLater(from, Delay());
+        AttachLater(from, attempts_.NextDelay(config_));
       }
       return;
   }
@@ -85,23 +85,24 @@ void Session::Impl::OnOutcome(Outcome&& outcome) {
     OnFate(outcome.fate, true);
     return;
   }
-  if (outcome.sequence != next_sequence_ ||
+  if (outcome.sequence != attachment_.next_sequence ||
       (state_ == State::kAttaching) == outcome.attached.empty()) {
-    if (outcome.sequence >= next_sequence_) AttachAgain(target_);  // An outcome was lost.
+    if (outcome.sequence >= attachment_.next_sequence)
+      AttachAgain(target_);  // An outcome was lost.
     return;
   }
-  ++next_sequence_;
+  ++attachment_.next_sequence;
   damaged_ = 0;
-  is_probing_ = false;
-  owed_until_.reset();
+  answer_.EndProbe();
+  answer_.Stop();
   if (!outcome.attached.empty()) {
     OnAttached(outcome.attached.front());
   } else if (outcome.applied > commands_.applied() || !outcome.published.empty() ||
              !outcome.gets.empty()) {
-    silences_ = 0;  // Deliveries alone do not show that the leader executes commands.
+    answer_.OnCommandExecuted();  // Deliveries alone do not show that the leader executes commands.
   }
   if (state_ != State::kAttached) return;
-  if (given_up_) return OnFate(outcome.fate, false);
+  if (HasGivenUp()) return OnFate(outcome.fate, false);
   for (const ConsumerNews& news : outcome.consumers) {
     // Settlements that the queue applied after the timeout had no effect, and these may be among
     // them.
@@ -120,8 +121,8 @@ void Session::Impl::OnOutcome(Outcome&& outcome) {
   for (const GotResult& got : outcome.gets) OnGot(got);
   for (DeliveredMessages& delivered : outcome.deliveries) OnDelivered(std::move(delivered));
   if (outcome.fate != SessionEnd::kGoesOn) OnFate(outcome.fate, false);
-  if (must_report_room_ && CanPublish()) {  // Not if the session has just ended.
-    must_report_room_ = false;
+  if (window_.is_awaited() && CanPublish()) {  // Not if the session has just ended.
+    window_.set_awaited(false);
     events_.Room();
   }
 }
@@ -130,7 +131,7 @@ void Session::Impl::OnFate(SessionEnd fate, bool attaching) {
   if (fate == SessionEnd::kGoesOn) return;
   if (fate == SessionEnd::kFenced) {
     AttachAgain(target_);  // Fenced by an own attempt that was abandoned.
-  } else if (detaching_ || (closing_ && commands_.empty() && gets_.empty())) {
+  } else if (detaching_ || (IsClosing() && commands_.empty() && gets_.empty())) {
     End(absl::OkStatus());  // The session had already ended, and the answer was lost.
   } else if (attaching && !has_sent_) {
     End(absl::NotFoundError("the queue has been deleted"));
@@ -150,8 +151,7 @@ void Session::Impl::OnApplied(SessionNumber number) {
 void Session::Impl::OnPublished(const PublishAnswer& answer) {
   const UnresolvedCommand* command = commands_.Find(answer.number);
   if (command == nullptr || !commands_.Answer(answer.number)) return;
-  unresolved_bytes_ -= command->bytes;
-  unresolved_messages_ -= command->messages;
+  window_.Resolve(command->messages, command->bytes);
   const uint64_t first = command->first_message;
   uint32_t at = 0;
   const auto confirm = [&](uint32_t end) {
@@ -211,7 +211,7 @@ void Session::Impl::OnDelivered(DeliveredMessages&& delivered) {
     }
     return;
   }
-  if (closing_) return;  // The messages return to the queue when the session ends.
+  if (IsClosing()) return;  // The messages return to the queue when the session ends.
   if (consumers_.Find(delivered.consumer) == nullptr) {
     for (const DeliveredMessage& message : delivered.messages) {
       GiveBack(delivered.consumer, message.key);
@@ -228,10 +228,10 @@ void Session::Impl::OnDelivered(DeliveredMessages&& delivered) {
 // Returns a redelivered message that is not needed any more: for a consumer that was cancelled and
 // held nothing according to the client, or for a Get whose outcome was reported as unknown.
 void Session::Impl::GiveBack(ConsumerNumber consumer, OrderKey key) {
-  settles_.push_back({.consumer = consumer,
-                      .verdict = queue::Verdict::kReturn,
-                      .keys = {.first = key, .last = key},
-                      .not_before = {}});
+  settles_.list.push_back({.consumer = consumer,
+                           .verdict = queue::Verdict::kReturn,
+                           .keys = {.first = key, .last = key},
+                           .not_before = {}});
 }
 
 void Session::Impl::OnGot(const GotResult& got) {

@@ -33,6 +33,7 @@ ShardNo ShardOf(GroupId group, ShardNo shards) {
 Shard::Shard(const HostConfig& config, ShardPlatform platform)
     : config_(config),
       platform_(std::move(platform)),
+      groups_(platform_.clock, config.tick),
       election_limiter_(config.elections_burst, config.elections_per_second),
       append_timer_(platform_.clock),
       session_ids_(platform_.self, platform_.incarnation, platform_.shard, platform_.shards),
@@ -66,7 +67,7 @@ void Shard::Handle(ShardItem item) {
 }
 
 void Shard::Pass() {
-  Tick();
+  groups_.Tick();
   MeetDeadlines();
   HoldElections();
   request_client_.Advance();
@@ -79,126 +80,24 @@ void Shard::Pass() {
 // Processes messages within the shard, then the groups, and then flushes groups and sessions.
 // Returns true if there is more work.
 bool Shard::Round() {
-  AdmitSessions();
+  sessions_.Admit();
   local_.TakeEach([this](FromShard& item) { On(std::move(item)); });
-  touched_.TakeEach([this](GroupId id) {
-    const auto found = groups_.find(id);
-    if (found == groups_.end()) return;
-    Slot& slot = found->second;
-    slot.touched = false;
-    slot.group->Pump();
-    if (!std::exchange(slot.flush_due, true)) to_flush_.Add(id);
-    Settle(slot);
-  });
+  groups_.PumpTouched();
   GiveFetchTurns();
   // Flush only when no group has work left, so that messages are sent together.
-  if (touched_.empty() && local_.empty()) {
-    to_flush_.TakeEach([this](GroupId id) {
-      const auto found = groups_.find(id);
-      if (found == groups_.end()) return;
-      found->second.flush_due = false;
-      found->second.group->Flush();
-    });
-    AdmitSessions();  // Sessions that were opened during this round also need a flush.
-    sessions_to_flush_.TakeEach([this](SessionId id) { FlushSession(id); });
+  if (!groups_.HasTouched() && local_.empty()) {
+    groups_.Flush();
+    sessions_.Flush();
   }
-  return !touched_.empty() || !local_.empty() || !to_flush_.empty() || !opened_.empty() ||
-         !sessions_to_flush_.empty();
-}
-
-// New sessions are added here, because a session can be opened during a call to another one.
-void Shard::AdmitSessions() {
-  for (auto& session : std::exchange(opened_, {})) {
-    const SessionId id = session->id();
-    sessions_[id].session = std::move(session);
-  }
-}
-
-void Shard::FlushSession(SessionId id) {
-  const auto found = sessions_.find(id);
-  if (found == sessions_.end()) return;
-  SessionSlot& slot = found->second;
-  slot.session->Flush();
-  const bool is_ended = slot.session->IsEnded();
-  session_deadlines_.Set(id, slot.deadline, is_ended ? std::nullopt : slot.session->NextDeadline());
-  if (is_ended) sessions_.erase(found);
-}
-
-// Updates what the shard records about the group: its deadlines, memory and lists.
-void Shard::Settle(Slot& slot) {
-  Group& group = *slot.group;
-  const GroupId id = group.group();
-  if (watcher_ != nullptr) watcher_->OnChanged(id);
-  if (collects_changes_ && !std::exchange(slot.has_changed, true)) changed_.push_back(id);
-  if (const bool awake = group.WantsTick(); awake != slot.awake) {
-    slot.awake = awake;
-    if (awake) {
-      if (awake_.empty() && stuck_.empty()) next_tick_ = Now() + config_.tick;
-      awake_.insert(id);
-    } else {
-      awake_.erase(id);
-    }
-  }
-  if (const bool stuck = group.IsStuck(); stuck != slot.stuck) {
-    slot.stuck = stuck;
-    if (stuck) {
-      stuck_.insert(id);
-    } else {
-      stuck_.erase(id);
-    }
-  }
-  if (std::exchange(slot.leads, group.leads()) != group.leads()) ++role_changes_;
-  waiting_bytes_ += group.waiting_bytes() - slot.waiting_bytes;
-  slot.waiting_bytes = group.waiting_bytes();
-  // A deadline that has moved to a later time is not updated: one early call costs less than
-  // searching for its entry each time.
-  const std::optional<raft::LogTime> next = group.NextDeadline();
-  if (next && (!slot.deadline || *next < *slot.deadline)) SetDeadline(slot, *next);
-  pump_deadlines_.Set(id, slot.pump_deadline, group.NextPump());
+  return groups_.HasTouched() || !local_.empty() || groups_.HasUnflushed() || sessions_.HasWork();
 }
 
 // ---- Time
 
-// Log time may be slower than real time but not faster. So the group is called in time or too
-// early.
-void Shard::SetDeadline(Slot& slot, raft::LogTime deadline) {
-  constexpr uint64_t kFar = 86'400'000'000;  // A day, in microseconds.
-  const raft::LogTime now = slot.group->Clock();
-  const uint64_t left = deadline > now ? std::min(deadline - now, kFar) : 0;
-  slot.deadline = deadline;
-  deadlines_.Set(slot.group->group(), slot.deadline_at, Now() + absl::Microseconds(left));
-}
-
-void Shard::Tick() {
-  const base::MonotonicTime now = Now();
-  if ((awake_.empty() && stuck_.empty()) || now < next_tick_) return;
-  // Only one tick after a pause: missed ticks say nothing about the other members.
-  next_tick_ = now + config_.tick;
-  const std::vector<GroupId> awake(awake_.begin(), awake_.end());
-  for (const GroupId id : awake) groups_.at(id).group->Tick();
-  // The log may be full of the writes of other shards, whose completions this shard does not get.
-  for (const GroupId id : stuck_) Touch(id);
-}
-
 void Shard::MeetDeadlines() {
   const base::MonotonicTime now = Now();
-  while (const auto id = deadlines_.TakeDue(now)) {
-    Slot& slot = groups_.at(*id);
-    slot.deadline.reset();
-    slot.deadline_at.reset();
-    slot.group->OnDeadline();
-    Touch(*id);
-  }
-  while (const auto id = pump_deadlines_.TakeDue(now)) {
-    groups_.at(*id).pump_deadline.reset();
-    Touch(*id);
-  }
-  while (const auto id = session_deadlines_.TakeDue(now)) {
-    SessionSlot& slot = sessions_.at(*id);
-    slot.deadline.reset();
-    // The session then requests a flush, which determines its next deadline.
-    slot.session->Advance();
-  }
+  groups_.MeetDeadlines(now);
+  sessions_.MeetDeadlines(now);
   while (!timers_.empty() && timers_.begin()->first <= now)
     timers_.extract(timers_.begin()).mapped()();
 }
@@ -206,11 +105,11 @@ void Shard::MeetDeadlines() {
 void Shard::HoldElections() {
   const base::MonotonicTime now = Now();
   while (const auto turn = election_limiter_.Next(now)) {
-    const auto found = groups_.find(turn->group);
+    Group* const found = Find(turn->group);
     // The group may have a new leader meanwhile, or the old one may be back.
-    if (found == groups_.end() || found->second.group->leader() != turn->leader) continue;
+    if (found == nullptr || found->leader() != turn->leader) continue;
     if (!turn->even_if_alive && Trusts(turn->leader)) continue;
-    found->second.group->SuspectLeader();
+    found->SuspectLeader();
   }
 }
 
@@ -223,24 +122,13 @@ void Shard::GiveFetchTurns() {
 }
 
 std::optional<base::MonotonicTime> Shard::NextWakeup() const {
-  const bool has_work = unfinished_ || !touched_.empty() || !local_.empty() || !opened_.empty() ||
-                        !sessions_to_flush_.empty();
-  if (has_work) return base::MonotonicTime();
-  std::optional<base::MonotonicTime> first;
-  const auto consider = [&first](std::optional<base::MonotonicTime> at) {
-    if (at.has_value() && (!first.has_value() || *at < *first)) first = at;
-  };
-  if (!awake_.empty() || !stuck_.empty()) consider(next_tick_);
-  if (!timers_.empty()) consider(timers_.begin()->first);
-  consider(deadlines_.Next());
-  consider(pump_deadlines_.Next());
-  consider(fetch_budget_.NextDeadline());
-  consider(session_deadlines_.Next());
-  consider(election_limiter_.NextDeadline());
-  consider(request_client_.NextDeadline());
-  consider(retry_queue_.NextDeadline());
-  consider(held_repair_.NextDeadline());
-  return first;
+  if (unfinished_ || groups_.HasTouched() || !local_.empty() || sessions_.HasWork())
+    return base::MonotonicTime();
+  return base::Earliest({timers_.empty() ? std::nullopt : std::optional(timers_.begin()->first),
+                         groups_.NextDeadline(), fetch_budget_.NextDeadline(),
+                         sessions_.NextDeadline(), election_limiter_.NextDeadline(),
+                         request_client_.NextDeadline(), retry_queue_.NextDeadline(),
+                         held_repair_.NextDeadline()});
 }
 
 // ---- Groups
@@ -305,80 +193,54 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
 }
 
 void Shard::Add(std::unique_ptr<Group> group) {
-  const GroupId id = group->group();
-  Slot& slot = groups_[id];
-  slot.group = std::move(group);
-  ++role_changes_;
-  slot.group->OnReach();
-  slot.group->LeadIfAlone();
-  Touch(id);
+  Group& added = *group;
+  groups_.Add(std::move(group));
+  added.OnReach();
+  added.LeadIfAlone();
+  Touch(added.group());
 }
 
 // A group without a leader is always awake, so idle groups cost no time here.
 std::vector<GroupId> Shard::GroupsWithoutLeader() const {
   std::vector<GroupId> found;
-  for (const GroupId id : awake_) {
-    if (groups_.at(id).group->leader().IsNone()) found.push_back(id);
+  for (const GroupId id : groups_.awake()) {
+    if (groups_.Find(id)->leader().IsNone()) found.push_back(id);
   }
   return found;
 }
 
 size_t Shard::ResumeVoting() {
   size_t resumed = 0;
-  for (const GroupId id : awake_) resumed += groups_.at(id).group->ResumeVoting() ? 1 : 0;
+  for (const GroupId id : groups_.awake()) resumed += groups_.Find(id)->ResumeVoting() ? 1 : 0;
   return resumed;
-}
-
-Group* Shard::Find(GroupId group) {
-  const auto found = groups_.find(group);
-  return found == groups_.end() ? nullptr : found->second.group.get();
-}
-
-void Shard::Touch(GroupId group) {
-  const auto found = groups_.find(group);
-  if (found == groups_.end() || std::exchange(found->second.touched, true)) return;
-  touched_.Add(group);
 }
 
 // Removes the groups whose machines were removed. Their numbers are recorded before they are
 // destroyed.
 void Shard::DestroyRemovedGroups() {
   for (const GroupId id : std::exchange(removed_, {})) {
-    const auto found = groups_.find(id);
-    if (found == groups_.end()) continue;
-    found->second.group->Flush();
+    Group* const found = Find(id);
+    if (found == nullptr) continue;
+    found->Flush();
     absl::Status status = platform_.removed_groups->RecordRemoved(id);
     if (status.ok()) status = platform_.log->Destroy(id, {});
     if (!status.ok()) {  // The log has no room for it now; try again at the next tick.
-      stuck_.insert(id);
+      groups_.TouchLater(id);
       continue;
     }
-    found->second.group->DeleteSelf();
+    found->DeleteSelf();
     // Members that have not applied the removal, and expect no messages from others, would
     // otherwise keep the group.
-    for (const NodeId member : found->second.group->Members()) {
+    for (const NodeId member : found->Members()) {
       if (member == self() || IsRemoved(member)) continue;
       const bool said = Trusts(member) && SendEnvelope(member, EnvelopeKind::kGroupGone, id, 0, {});
       if (!said && unsent_removals_.size() < kUnsentRemovalsMax) {
         unsent_removals_.insert({member, id});
       }
     }
-    Erase(id);
+    groups_.Erase(id);
     LoggerOf(id).Info("group.removed");
   }
-}
-
-void Shard::Erase(GroupId group) {
-  const auto found = groups_.find(group);
-  Slot& slot = found->second;
-  waiting_bytes_ -= slot.waiting_bytes;
-  deadlines_.Set(group, slot.deadline_at, std::nullopt);
-  pump_deadlines_.Set(group, slot.pump_deadline, std::nullopt);
-  awake_.erase(group);
-  stuck_.erase(group);
-  groups_.erase(found);
-  if (collects_changes_) changed_.push_back(group);
-  if (watcher_ != nullptr) watcher_->OnChanged(group);
 }
 
 // ---- Sessions and requests
@@ -387,10 +249,8 @@ Session* Shard::OpenSession(const SessionConfig& config, GroupId group, std::vec
                             SessionListener* listener) {
   const SessionId id = session_ids_.Next();
   auto session = std::make_unique<Session>(config, id, group, std::move(members), this, listener);
-  Session* const opened = session.get();
-  opened_.push_back(std::move(session));
   unfinished_ = true;
-  return opened;
+  return sessions_.Add(std::move(session));
 }
 
 RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question question,

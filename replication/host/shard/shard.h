@@ -21,12 +21,14 @@
 #include "replication/host/group/group.h"
 #include "replication/host/removed_groups.h"
 #include "replication/host/shard/append_timer.h"
-#include "replication/host/shard/deadline_queue.h"
 #include "replication/host/shard/election_rate_limiter.h"
 #include "replication/host/shard/group_request_client.h"
 #include "replication/host/shard/relay.h"
 #include "replication/host/shard/retry_queue.h"
+#include "replication/host/shard/shard_clock.h"
+#include "replication/host/shard/shard_groups.h"
 #include "replication/host/shard/shard_item.h"
+#include "replication/host/shard/shard_sessions.h"
 #include "replication/host/shard/work_list.h"
 #include "replication/session/session.h"
 #include "replication/session/session_host.h"
@@ -102,10 +104,10 @@ class Shard final : public GroupPorts, public SessionHost {
   // kind or durability, UNIMPLEMENTED for an unknown kind, RESOURCE_EXHAUSTED if the caller must
   // retry, and INVALID_ARGUMENT as Validate().
   absl::Status CreateGroup(const GroupSpec& spec);
-  Group* Find(GroupId group);
+  Group* Find(GroupId group) { return groups_.Find(group); }
   template <typename Fn>  // fn(const Group&)
   void ForEachGroup(Fn&& fn) const {
-    for (const auto& [id, slot] : groups_) fn(*slot.group);
+    groups_.ForEach([&fn](const Group& group) { fn(group); });
   }
   size_t groups() const { return groups_.size(); }
   // Deletes this node's replica of a group if the group's leader confirms that this node is not a
@@ -174,11 +176,13 @@ class Shard final : public GroupPorts, public SessionHost {
   using LabelFn = std::function<base::Logger(const base::Logger& logger, GroupId group)>;
   void SetLabels(LabelFn label) { label_ = std::move(label); }
 
-  void SetWatcher(GroupWatcher* watcher) { watcher_ = watcher; }  // Borrows it. May be null.
+  void SetWatcher(GroupWatcher* watcher) {
+    groups_.set_watcher(watcher);
+  }  // Borrows it. May be null.
 
   // From now on, the shard collects the groups that may have changed in any way, or are gone.
-  void CollectChanges();
-  std::vector<GroupId> TakeChanges();
+  void CollectChanges() { groups_.CollectChanges(); }
+  std::vector<GroupId> TakeChanges() { return groups_.TakeChanges(); }
 
   // Calls the task at the start of a pass, not before `at`.
   void CallAt(base::MonotonicTime at, absl::AnyInvocable<void()> task) {
@@ -189,7 +193,9 @@ class Shard final : public GroupPorts, public SessionHost {
   void UseProtocol(uint32_t version) { protocol_ = version; }
 
   // Moves the log clock of all nodes, soon. Messages expire accordingly.
-  void MoveClusterTime(absl::Duration by) { platform_.ports->SetLogClock(clocks_.log + by); }
+  void MoveClusterTime(absl::Duration by) {
+    platform_.ports->SetLogClock(cluster_clock_.clocks().log + by);
+  }
   // Returns the time that the cluster's wall clock, as it is set now, gives to a log time.
   absl::Time WallTimeOf(raft::LogTime time) const {
     return absl::UnixEpoch() + absl::Microseconds(time.value()) + ClockCorrection();
@@ -202,7 +208,7 @@ class Shard final : public GroupPorts, public SessionHost {
   uint32_t timeout_factor() const { return connectivity_.timeout_factor; }
 
   // Returns how often a group was added, or has begun or ceased to lead.
-  uint64_t role_changes() const { return role_changes_; }
+  uint64_t role_changes() const { return groups_.role_changes(); }
 
   const HostConfig& config() const { return config_; }
   // Returns how long other nodes take to store entries of this shard, in nanoseconds.
@@ -222,15 +228,17 @@ class Shard final : public GroupPorts, public SessionHost {
   bool IsRemoved(NodeId node) const override;
   bool IsStalled(NodeId node) const override { return connectivity_.IsStalled(node); }
   void Send(NodeId to, GroupId group, SessionMessage message) override;
-  void WantsFlush(SessionId session) override { sessions_to_flush_.Add(session); }
+  void WantsFlush(SessionId session) override { sessions_.WantFlush(session); }
 
   const Connectivity& connectivity() const override { return connectivity_; }
   const raft::NodeSet& reached() const override { return reached_; }
   const base::Clock& clock() const override { return *platform_.clock; }
-  std::optional<raft::LogTime> ClusterTime() const override;
-  raft::LogTime EstimatedTime() const override;
-  bool AwaitsClock() override;
-  absl::Duration ClockCorrection() const override { return clocks_.wall - clocks_.log; }
+  std::optional<raft::LogTime> ClusterTime() const override { return cluster_clock_.ClusterTime(); }
+  raft::LogTime EstimatedTime() const override { return cluster_clock_.EstimatedTime(); }
+  bool AwaitsClock() override { return cluster_clock_.AwaitsChoice(); }
+  absl::Duration ClockCorrection() const override {
+    return cluster_clock_.clocks().wall - cluster_clock_.clocks().log;
+  }
   log::LogStore& log() override { return *platform_.log; }
   base::Logger LoggerOf(GroupId group) const override { return label_(platform_.logger, group); }
   bool SendRaft(GroupId group, raft::Message& message) override;
@@ -242,13 +250,13 @@ class Shard final : public GroupPorts, public SessionHost {
   void ReadSparse(GroupId group, ReadTag tag, std::vector<raft::Index> indexes) override;
   void ForEachNode(NodeFn tell) const override;
   FetchRateLimiter& fetch_budget() override { return fetch_budget_; }
-  bool HasRoom() const override { return waiting_bytes_ < config_.unwritten_bytes_max; }
-  bool HasRefusedWrites() const override { return waiting_bytes_ > 0; }
+  bool HasRoom() const override { return groups_.waiting_bytes() < config_.unwritten_bytes_max; }
+  bool HasRefusedWrites() const override { return groups_.waiting_bytes() > 0; }
   uint32_t protocol() const override { return protocol_; }
   bool TakesMessages() const override;
   raft::Output& output() override { return output_; }
-  GroupWatcher* watcher() const override { return watcher_; }
-  void Touch(GroupId group) override;
+  GroupWatcher* watcher() const override { return groups_.watcher(); }
+  void Touch(GroupId group) override { groups_.Touch(group); }
   void OnRemoved(GroupId group) override { removed_.push_back(group); }
   absl::Status KeepAtRestart(GroupId group) override {
     return platform_.removed_groups->KeepAtRestart(group);
@@ -256,23 +264,6 @@ class Shard final : public GroupPorts, public SessionHost {
   void OnElected() override { ++elections_; }
 
  private:
-  struct Slot {
-    std::unique_ptr<Group> group;
-    bool touched = false;
-    bool flush_due = false;
-    bool awake = false;
-    bool stuck = false;
-    bool leads = false;
-    bool has_changed = false;  // It is in changed_.
-    bool is_leaving = false;   // LeaveGroup() waits for an answer.
-    size_t waiting_bytes = 0;
-    // The log time at which the group must be called, and the earliest time on this node's clock at
-    // which log time can reach it.
-    std::optional<raft::LogTime> deadline;
-    std::optional<base::MonotonicTime> deadline_at;
-    std::optional<base::MonotonicTime> pump_deadline;
-  };
-
   // shard_items.cc: one function for each kind of item.
   void On(const FromPeer& item);
   void On(FromShard item);
@@ -299,17 +290,11 @@ class Shard final : public GroupPorts, public SessionHost {
   void OnCreateGroup(NodeId from, const Envelope& envelope);
 
   // shard.cc
-  void Tick();
   void MeetDeadlines();
   void HoldElections();
   void GiveFetchTurns();
   bool Round();
-  void Settle(Slot& slot);
-  void SetDeadline(Slot& slot, raft::LogTime deadline);
-  void AdmitSessions();
-  void FlushSession(SessionId id);
   void DestroyRemovedGroups();
-  void Erase(GroupId group);
   void Add(std::unique_ptr<Group> group);
   GroupRequestClient::Effect EffectOfChanges() const;
 
@@ -326,25 +311,14 @@ class Shard final : public GroupPorts, public SessionHost {
   const HostConfig config_;
   uint32_t protocol_ = config_.protocol;
   ShardPlatform platform_;
-  absl::btree_map<GroupId, Slot> groups_;
-  WorkList<GroupId> touched_;
-  WorkList<GroupId> to_flush_;
+  ShardGroups groups_;
   std::vector<GroupId> removed_;
   // Replicas of groups that this node has left, while the log deletes them. The last completion of
   // such a deletion must not be mistaken for that of a new replica's write.
   absl::btree_set<GroupId> left_;
-  absl::btree_set<GroupId> awake_;
-  absl::btree_set<GroupId> stuck_;
-  uint64_t role_changes_ = 0;
-  bool collects_changes_ = false;
-  std::vector<GroupId> changed_;
   std::multimap<base::MonotonicTime, absl::AnyInvocable<void()>> timers_;
-  DeadlineQueue<GroupId> deadlines_;
-  DeadlineQueue<GroupId> pump_deadlines_;
-  base::MonotonicTime next_tick_;
   ElectionRateLimiter election_limiter_;
   TakeNoteFn take_note_;
-  GroupWatcher* watcher_ = nullptr;
   LabelFn label_ = [](const base::Logger& logger, GroupId group) {
     return logger.With({{"group", group.value()}});
   };
@@ -354,15 +328,7 @@ class Shard final : public GroupPorts, public SessionHost {
   uint64_t elections_ = 0;
 
   SessionIds session_ids_;
-  struct SessionSlot {
-    std::unique_ptr<Session> session;
-    std::optional<base::MonotonicTime> deadline;
-  };
-  absl::btree_map<SessionId, SessionSlot> sessions_;
-  // Only sessions with something to send: there are many idle ones.
-  WorkList<SessionId> sessions_to_flush_;
-  DeadlineQueue<SessionId> session_deadlines_;
-  std::vector<std::unique_ptr<Session>> opened_;  // New sessions, not yet in sessions_.
+  ShardSessions sessions_;
   GroupRequestClient request_client_;
   RetryQueue retry_queue_;  // Messages of sessions and queue leaders.
   RetryQueue held_repair_;  // Requests for missing entries, and their answers.
@@ -388,11 +354,8 @@ class Shard final : public GroupPorts, public SessionHost {
   Connectivity connectivity_;
   raft::NodeSet reached_;  // Directly or through another node.
   Relay relay_;
-  ClusterClocks clocks_ = platform_.own_clocks.value_or(ClusterClocks());
-  bool are_clocks_chosen_ = false;
-  std::optional<base::MonotonicTime> clock_awaited_since_;
+  ShardClock cluster_clock_{platform_.clock, platform_.own_clocks};
   FetchRateLimiter fetch_budget_;
-  size_t waiting_bytes_ = 0;
   // Set when the disk becomes short of space.
   std::optional<base::MonotonicTime> publishers_wait_until_;
   bool unfinished_ = false;  // The last pass left work.

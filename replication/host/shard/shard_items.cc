@@ -161,11 +161,9 @@ void Shard::DeleteEmptyReplica(GroupId group) {
 }
 
 void Shard::LeaveGroup(GroupId group, std::vector<NodeId> members) {
-  const auto found = groups_.find(group);
-  if (found == groups_.end() || std::exchange(found->second.is_leaving, true)) return;
+  if (groups_.SetLeaving(group, true)) return;
   Ask(group, std::move(members), GetMembers(), kLeaveTimeout, [this, group](const Reply& reply) {
-    if (const auto slot = groups_.find(group); slot != groups_.end())
-      slot->second.is_leaving = false;
+    groups_.SetLeaving(group, false);
     const auto* const answer = std::get_if<GroupMembers>(&reply.answer);
     if (answer != nullptr) DeleteReplica(group, *answer);
   });
@@ -182,7 +180,7 @@ void Shard::DeleteReplica(GroupId group, const GroupMembers& members) {
   if (!has_room) return;  // In the log.
   left_.insert(group);
   found->DeleteSelf();
-  Erase(group);
+  groups_.Erase(group);
   LoggerOf(group).Info("group.left");
 }
 
@@ -267,19 +265,16 @@ void Shard::OnToSession(NodeId from, GroupId group, SessionMessage message) {
   if (const auto* outcome = std::get_if<Outcome>(&message)) id = outcome->session;
   if (const auto* refused = std::get_if<SessionRefused>(&message)) id = refused->session;
   // Another shard may answer a new session before the pass that adds it.
-  if (!opened_.empty()) AdmitSessions();
-  const auto found = sessions_.find(id);
-  if (found == sessions_.end() || found->second.session->group() != group) {
-    return;
-  }
-  found->second.session->OnMessage(from, std::move(message));
+  sessions_.Admit();
+  Session* const session = sessions_.Find(id);
+  if (session != nullptr && session->group() == group) session->OnMessage(from, std::move(message));
 }
 
 void Shard::EndSessionsTo(absl::FunctionRef<bool(GroupId)> is_gone) {
-  AdmitSessions();
-  for (auto& [id, slot] : sessions_) {
-    if (is_gone(slot.session->group())) slot.session->OnQueueGone();
-  }
+  sessions_.Admit();
+  sessions_.ForEach([&](Session& session) {
+    if (is_gone(session.group())) session.OnQueueGone();
+  });
 }
 
 // ---- From the log
@@ -289,8 +284,7 @@ void Shard::On(const WritesCompleted& item) {
     if (left_.erase(id) > 0) continue;
     if (Group* const group = Find(id)) group->OnCompleted();
   }
-  // The log has room again.
-  for (const GroupId id : stuck_) Touch(id);
+  groups_.TouchStuck();  // The log has room again.
 }
 
 void Shard::On(const RetirementNear& item) {
@@ -349,16 +343,15 @@ void Shard::Announce(NodeId node, NodeNews news, Incarnation incarnation) {
   }
   if (news == NodeNews::kTrusted || news == NodeNews::kBroken) SendRemovalNotices(node);
   const bool lost = restarted || news == NodeNews::kSuspected;
-  for (auto& [id, slot] : groups_) {
-    slot.group->OnNode(node, news, incarnation);
-    if (lost && slot.group->leader() == node) {
-      election_limiter_.Add({.group = id,
-                             .leader = node,
-                             .even_if_alive = restarted,
-                             .used = slot.group->last_applied().time});
-    }
-  }
-  for (auto& [id, slot] : sessions_) slot.session->OnNode(node, news);
+  groups_.ForEach([&](Group& group) {
+    group.OnNode(node, news, incarnation);
+    if (!lost || group.leader() != node) return;
+    election_limiter_.Add({.group = group.group(),
+                           .leader = node,
+                           .even_if_alive = restarted,
+                           .used = group.last_applied().time});
+  });
+  sessions_.ForEach([&](Session& session) { session.OnNode(node, news); });
   request_client_.OnNode(node, news);
 }
 
@@ -371,30 +364,10 @@ void Shard::SendRemovalNotices(NodeId node) {
   }
 }
 
-std::optional<raft::LogTime> Shard::ClusterTime() const {
-  return are_clocks_chosen_ ? std::optional(EstimatedTime()) : std::nullopt;
-}
-
-// A node without a majority learns no clock, but its groups with one replica must go on.
-bool Shard::AwaitsClock() {
-  constexpr absl::Duration kWaitMax = absl::Seconds(3);
-  if (are_clocks_chosen_ || !platform_.own_clocks) return false;
-  if (!clock_awaited_since_) clock_awaited_since_ = Now();
-  return Now() - *clock_awaited_since_ < kWaitMax;
-}
-
-raft::LogTime Shard::EstimatedTime() const {
-  const int64_t time = absl::ToUnixMicros(clocks_.log + platform_.clock->Uptime());
-  return raft::LogTime(static_cast<uint64_t>(std::max<int64_t>(time, 1)));
-}
-
 void Shard::On(const ClockChanged& item) {
-  clocks_ = item.clocks;
-  are_clocks_chosen_ = true;
+  cluster_clock_.OnChosen(item.clocks);
   // Deadlines were computed with the previous clock, or before the machine was suspended.
-  for (auto& [id, slot] : groups_) {
-    if (slot.deadline.has_value()) SetDeadline(slot, *slot.deadline);
-  }
+  groups_.RecomputeDeadlines();
 }
 
 void Shard::On(const ReachChanged& item) {
@@ -405,12 +378,12 @@ void Shard::On(const ReachChanged& item) {
   reached.Insert(self());
   for (const Route& route : connectivity_.routes) reached.Insert(route.to);
   if (std::exchange(reached_, reached) != reached) {
-    for (auto& [id, slot] : groups_) slot.group->OnReach();
+    groups_.ForEach([](Group& group) { group.OnReach(); });
   }
   if (connectivity_.own_log_wait >= kLogStalledSeconds) {
-    for (auto& [id, slot] : groups_) {
-      if (slot.group->MustHandOver()) Touch(id);  // It then gets ticks.
-    }
+    groups_.ForEach([this](const Group& group) {
+      if (group.MustHandOver()) Touch(group.group());  // It then gets ticks.
+    });
   }
   for (const Route& route : before) {
     if (relay_.FindRoute(route.to) != nullptr) continue;
@@ -431,23 +404,6 @@ void Shard::OnNewRoute(const Route& route, bool was_trusted) {
   if (!was_trusted) Announce(route.to, NodeNews::kTrusted, route.incarnation);
   // Messages on the previous way are lost.
   Announce(route.to, NodeNews::kBroken, Incarnation());
-}
-
-// ---- Groups that the items have changed
-
-void Shard::CollectChanges() {
-  collects_changes_ = true;
-  for (auto& [id, slot] : groups_) {
-    if (!std::exchange(slot.has_changed, true)) changed_.push_back(id);
-  }
-}
-
-std::vector<GroupId> Shard::TakeChanges() {
-  for (const GroupId id : changed_) {
-    if (const auto found = groups_.find(id); found != groups_.end())
-      found->second.has_changed = false;
-  }
-  return std::exchange(changed_, {});
 }
 
 }  // namespace warren::replication

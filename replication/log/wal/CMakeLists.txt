@@ -11,6 +11,7 @@ warren_library(
     old_tags.cc
     sectors.cc
     segment_files.cc
+    segment_supply.cc
     segment_header.cc
     segment_read.cc
     segment_scan.cc
