@@ -24,6 +24,8 @@ warren_library(
     partition_handler.cc
     member_list.cc
     settings/server_properties.cc
+    shard/client_services.cc
+    shard/node_tasks.cc
     shard/shard_broker.cc
     shard/shard_queue_events.cc
     shard/shard_quotas.cc

@@ -81,17 +81,17 @@ void SourceConsumer::OnClosed(const absl::Status& why) {
   const bool has_only_copies =
       options_.is_quorum_queue && run_->memory().near_limit.last_copies() > 0;
   if (!(options_.uses_get || has_only_copies) || !absl::IsFailedPrecondition(why) ||
-      unacknowledged_.empty())
+      tags_.unacknowledged.empty())
     return run_->Fail(why);
   run_->memory().near_limit.OnReturned();
-  unacknowledged_ = settled_tags_ = {};
+  tags_.unacknowledged = tags_.settled = {};
   tag_.clear();
   is_changing_ = true;
   OpenNextChannel();
 }
 
 void SourceConsumer::OpenNextChannel() {
-  last_returned_ = last_tag_;
+  tags_.of_earlier_channels = tags_.last;
   granted_ = taken_;
   run_->OpenChannel(End::kSource, [this](const auto& channel) {
     if (run_->IsOver()) return;
@@ -150,7 +150,7 @@ uint64_t SourceConsumer::Ungranted() const {
 void SourceConsumer::Update(Demand demand) {
   if (run_->IsOver()) return;
   // The answer to that cancel can be behind many deliveries.
-  if (cancel_at_ && !is_consuming()) return Acknowledge();
+  if (look_.cancel_at && !is_consuming()) return Acknowledge();
   if (is_changing_) return;
   if (is_consuming() && demand == Demand::kEnd) return CancelWhenQuiet();
   if (is_consuming() && MustEnd(demand)) return EndConsumer();
@@ -158,10 +158,12 @@ void SourceConsumer::Update(Demand demand) {
     Acknowledge();
     if (demand != Demand::kTake) return;
     if (Polls()) return GetMore();
-    if (options_.is_quorum_queue && settled_ < last_returned_) return;  // See OnClosed().
-    if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
+    if (options_.is_quorum_queue && settled_ < tags_.of_earlier_channels)
+      return;  // See OnClosed().
+    if (Ungranted() > 0 && tags_.unacknowledged.size() < WantedPrefetch()) Consume();
   } else if (must_renew_ || (began_sharing_ && !shares_) ||
-             (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0)) {
+             (is_probing_ && WantedPrefetch() > 1 && !tags_.unacknowledged.empty() &&
+              Ungranted() > 0)) {
     Consume();
   } else {
     Acknowledge();
@@ -180,39 +182,39 @@ void SourceConsumer::EndConsumer() {
   const bool gets_no_more = taken_ >= granted_ || (is_overtaken_ && !IsIdle());
   const bool may_cancel = !options_.must_not_cancel || (options_.is_quorum_queue && IsIdle());
   if (!EndsQuietly() || (gets_no_more && may_cancel)) return Cancel(std::exchange(tag_, ""));
-  if (!IsIdle() || is_looking_) return;
-  if (is_quiet_) {
+  if (!IsIdle() || look_.is_pending) return;
+  if (look_.was_quiet) {
     tag_.clear();
     Acknowledge();
     is_changing_ = true;
     channel_->OnClosed(nullptr);
     return std::exchange(channel_, nullptr)->Close([this](const auto&) { OpenNextChannel(); });
   }
-  is_looking_ = true;
+  look_.is_pending = true;
   client::QueueSpec queue(options_.consumer.queue);
   queue.passive = true;
   channel_->DeclareQueue(queue, [this, taken = taken_](const absl::StatusOr<client::Reply>& reply) {
-    is_looking_ = false;
+    look_.is_pending = false;
     if (!reply.ok()) return;  // OnClosed() handles the error.
-    is_quiet_ = taken == taken_;
+    look_.was_quiet = taken == taken_;
     events_.changed();
-    is_quiet_ = false;
+    look_.was_quiet = false;
   });
 }
 
 // The first count of 0 can precede the last delivery. A higher count promises another delivery,
 // except in a stream, or while another consumer is the active one.
 void SourceConsumer::CancelWhenQuiet() {
-  if (!cancel_at_) cancel_at_ = run_->Now() + kQuietWaitMax;
-  if (IsFull() || empty_looks_ >= 2 || run_->Now() >= *cancel_at_)
+  if (!look_.cancel_at) look_.cancel_at = run_->Now() + kQuietWaitMax;
+  if (IsFull() || look_.empty >= 2 || run_->Now() >= *look_.cancel_at)
     return Cancel(std::exchange(tag_, ""));
-  if (std::exchange(is_looking_, true)) return;
+  if (std::exchange(look_.is_pending, true)) return;
   client::QueueSpec queue(options_.consumer.queue);
   queue.passive = true;
   channel_->DeclareQueue(queue, [this](const absl::StatusOr<client::Reply>& reply) {
-    is_looking_ = false;
-    empty_looks_ = reply.ok() && reply->messages == 0 ? empty_looks_ + 1 : 0;
-    if (empty_looks_ > 0) events_.changed();
+    look_.is_pending = false;
+    look_.empty = reply.ok() && reply->messages == 0 ? look_.empty + 1 : 0;
+    if (look_.empty > 0) events_.changed();
   });
 }
 
@@ -226,7 +228,7 @@ void SourceConsumer::Tick() {
       options_.must_not_cancel && run_->Now() - acknowledged_at_ < kAcknowledgementDelayMax;
   if (EndsQuietly() && !may_wait && !is_changing_) Acknowledge();
   const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
-  is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty() &&
+  is_stuck_ = is_idle && is_consuming() && !is_changing_ && !tags_.settled.empty() &&
               !options_.must_not_cancel;
 }
 
@@ -235,7 +237,7 @@ void SourceConsumer::Consume() {
   is_changing_ = true;
   is_outdated_ = false;
   is_probing_ = WantedPrefetch() < options_.prefetch;
-  last_tag_before_ = last_tag_;
+  tags_.of_earlier_consumers = tags_.last;
   if (Acknowledges()) {
     const auto prefetch = static_cast<uint16_t>(std::min<uint64_t>(WantedPrefetch(), Ungranted()));
     granted_ += prefetch;
@@ -246,7 +248,7 @@ void SourceConsumer::Consume() {
   // end of a channel returns the messages in the order of these tags.
   if (EndsQuietly() && !consumer.consumer_tag.empty()) {
     consumer.consumer_tag = absl::StrCat(consumer.consumer_tag.substr(0, 170), "-",
-                                         absl::Dec(last_tag_, absl::kZeroPad12));
+                                         absl::Dec(tags_.last, absl::kZeroPad12));
   }
   if (is_probing_ && !consumer.consumer_tag.empty())
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-probe";
@@ -285,18 +287,20 @@ void SourceConsumer::OnChanged() {
 }
 
 void SourceConsumer::GetMore() {
-  if (settled_ < last_returned_) return;  // Otherwise each timeout would add further copies.
-  while (!run_->IsOver() && run_->Now() >= next_get_ && gets_ < std::max<uint64_t>(ready_, 1) &&
-         gets_ + unacknowledged_.size() < WantedPrefetch()) {
-    ++gets_;
+  if (settled_ < tags_.of_earlier_channels)
+    return;  // Otherwise each timeout would add further copies.
+  while (!run_->IsOver() && run_->Now() >= gets_.next_at &&
+         gets_.unanswered < std::max<uint64_t>(gets_.ready, 1) &&
+         gets_.unanswered + tags_.unacknowledged.size() < WantedPrefetch()) {
+    ++gets_.unanswered;
     channel_->Get(options_.consumer.queue, options_.consumer.ack, [this](const auto& got) {
-      --gets_;
+      --gets_.unanswered;
       // OnClosed() handles that error.
       if (!got.ok() && !absl::IsFailedPrecondition(got.status())) return run_->Fail(got.status());
       const bool has_message = got.ok() && got->has_value();
-      ready_ = has_message ? (*got)->messages_left : 0;
+      gets_.ready = has_message ? (*got)->messages_left : 0;
       if (has_message) return OnDelivery((*got)->view());
-      next_get_ = run_->Now() + kGetInterval;
+      gets_.next_at = run_->Now() + kGetInterval;
     });
   }
 }
@@ -305,13 +309,13 @@ void SourceConsumer::GetMore() {
 
 void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (run_->IsOver() || channel_ == nullptr) return;  // The channel may be closing.
-  message.tag = amqp::DeliveryTag(message.tag.value() + last_returned_);
+  message.tag = amqp::DeliveryTag(message.tag.value() + tags_.of_earlier_channels);
   // An acknowledgement of several messages would include the one that is missing.
-  if (message.tag.value() != ++last_tag_) {
+  if (message.tag.value() != ++tags_.last) {
     return run_->Fail(absl::InternalError(absl::StrCat(
-        "the source has sent the delivery tag ", message.tag.value(), " instead of ", last_tag_)));
+        "the source has sent the delivery tag ", message.tag.value(), " instead of ", tags_.last)));
   }
-  if (Acknowledges()) unacknowledged_.Insert(last_tag_);
+  if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   ++taken_;
   const int64_t returns = CountsReturns() ? std::min<int64_t>(ReturnsOf(message), INT32_MAX) : 0;
@@ -352,16 +356,16 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
 
 void SourceConsumer::Settle(amqp::DeliveryTag tag) {
   ++settled_;
-  if (Acknowledges() && tag.value() > last_returned_) settled_tags_.Insert(tag.value());
+  if (Acknowledges() && tag.value() > tags_.of_earlier_channels) tags_.settled.Insert(tag.value());
 }
 
 // Errors are ignored here and below. An error means that the channel is closed, which OnClosed()
 // handles.
 void SourceConsumer::Reject(amqp::DeliveryTag tag) {
   ++settled_;
-  if (tag.value() <= last_returned_) return;
-  if (tag.value() > last_tag_before_ && is_consuming()) ++granted_;
-  unacknowledged_.Erase(tag.value());
+  if (tag.value() <= tags_.of_earlier_channels) return;
+  if (tag.value() > tags_.of_earlier_consumers && is_consuming()) ++granted_;
+  tags_.unacknowledged.Erase(tag.value());
   (void)channel_->Reject(OnChannel(tag.value()), client::Requeue::kNo);
 }
 
@@ -369,16 +373,16 @@ void SourceConsumer::Reject(amqp::DeliveryTag tag) {
 void SourceConsumer::Acknowledge() {
   if (options_.must_not_cancel) acknowledged_at_ = run_->Now();
   uint64_t oldest_up_to = 0;
-  while (const std::optional<uint64_t> tag = settled_tags_.First()) {
-    if (*tag > last_tag_before_ && is_consuming()) {
+  while (const std::optional<uint64_t> tag = tags_.settled.First()) {
+    if (*tag > tags_.of_earlier_consumers && is_consuming()) {
       if (Ungranted() == 0 && !is_stuck_) break;  // Only with Demand::kStay can it be stuck here.
       ++granted_;
     }
-    settled_tags_.PopFirst();
-    if (unacknowledged_.First() == tag) {
-      oldest_up_to = *unacknowledged_.PopFirst();
+    tags_.settled.PopFirst();
+    if (tags_.unacknowledged.First() == tag) {
+      oldest_up_to = *tags_.unacknowledged.PopFirst();
     } else {
-      unacknowledged_.Erase(*tag);
+      tags_.unacknowledged.Erase(*tag);
       (void)channel_->Ack(OnChannel(*tag));
     }
   }

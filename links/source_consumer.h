@@ -106,7 +106,9 @@ class SourceConsumer {
     return (!is_warren_ && options_.is_quorum_queue) || options_.must_not_cancel;
   }
   // Returns true while messages are taken with basic.get.
-  bool Polls() const { return options_.uses_get && (!is_queue_kept_ || settled_ < last_returned_); }
+  bool Polls() const {
+    return options_.uses_get && (!is_queue_kept_ || settled_ < tags_.of_earlier_channels);
+  }
   bool is_consuming() const { return !tag_.empty(); }
   bool is_changing() const { return is_changing_; }
   // Returns true if the source cancels the consumer when Options::exchange is deleted.
@@ -118,8 +120,8 @@ class SourceConsumer {
   }
   // Returns true if the source sends nothing until the one message of a probe is settled.
   bool WaitsForProbe() const { return is_probing_ && MustProbe() && IsFull(); }
-  bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
-  bool IsIdle() const { return gets_ == 0 && taken_ == settled_; }
+  bool IsDone() const { return settled_ == options_.messages_max && tags_.settled.empty(); }
+  bool IsIdle() const { return gets_.unanswered == 0 && taken_ == settled_; }
   bool IsFull() const { return is_consuming() && taken_ >= granted_; }
   uint64_t taken() const { return taken_; }
   uint64_t settled() const { return settled_; }
@@ -148,7 +150,7 @@ class SourceConsumer {
   void OnDelivery(amqp::client::DeliveryView message);
   void OnReport(const amqp::client::ReturnedView& report);
   amqp::DeliveryTag OnChannel(uint64_t tag) const {
-    return amqp::DeliveryTag(tag - last_returned_);
+    return amqp::DeliveryTag(tag - tags_.of_earlier_channels);
   }
   void Acknowledge();
 
@@ -169,30 +171,39 @@ class SourceConsumer {
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
 
-  bool is_looking_ = false;   // Whether deliveries are on their way.
-  bool is_quiet_ = false;     // None has arrived during the look that has just ended.
-  uint32_t empty_looks_ = 0;  // In a row; see CancelWhenQuiet().
-  std::optional<base::MonotonicTime> cancel_at_;
+  struct Look {  // Asks the queue whether deliveries are on their way.
+    bool is_pending = false;
+    bool was_quiet = false;  // None has arrived during the look that has just ended.
+    uint32_t empty = 0;      // In a row; see CancelWhenQuiet().
+    std::optional<base::MonotonicTime> cancel_at;
+  };
+  Look look_;
   bool is_overtaken_ = false;
 
   bool sees_many_returns_ = false;
   bool has_seen_few_returns_ = false;
   std::vector<amqp::client::BindingSpec> removed_;
 
-  base::IntervalSet unacknowledged_;  // Delivery tags.
-  base::IntervalSet settled_tags_;    // The part of them that may be acknowledged.
-  uint64_t last_tag_ = 0;
-  uint64_t last_tag_before_ = 0;  // Of earlier consumers.
-  uint64_t last_returned_ = 0;    // The last tag of earlier channels. Later tags continue from it.
-  uint64_t granted_ = 0;          // The source may have sent this many messages in all.
+  struct Tags {  // Delivery tags.
+    base::IntervalSet unacknowledged;
+    base::IntervalSet settled;  // The part of them that may be acknowledged.
+    uint64_t last = 0;
+    uint64_t of_earlier_consumers = 0;  // The last one.
+    uint64_t of_earlier_channels = 0;   // The last one. Later tags continue from it.
+  };
+  Tags tags_;
+  uint64_t granted_ = 0;  // The source may have sent this many messages in all.
   uint64_t taken_ = 0;
   uint64_t taken_at_tick_ = 0;
   uint64_t settled_ = 0;
   base::MonotonicTime acknowledged_at_;
 
-  uint64_t gets_ = 0;   // Without an answer.
-  uint64_t ready_ = 0;  // In the queue, according to the latest answer.
-  base::MonotonicTime next_get_;
+  struct Gets {
+    uint64_t unanswered = 0;
+    uint64_t ready = 0;  // In the queue, according to the latest answer.
+    base::MonotonicTime next_at;
+  };
+  Gets gets_;
 };
 
 }  // namespace warren::links

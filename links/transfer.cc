@@ -90,7 +90,7 @@ void Transfer::Start() {
   if (std::exchange(memory.delivery_limit, limit) != limit) memory.near_limit.KeepOnlyDropped();
   memory.near_limit.Resend([this](const client::DeliveryView& copy) {
     Hold(copy);
-    ++copies_;
+    ++held_.copies;
   });
   sink_->Open();
   Tick();
@@ -104,7 +104,7 @@ void Transfer::SetWanted(bool is_wanted) {
 void Transfer::SetSharing(bool shares) {
   if (std::exchange(shares_, shares) == shares) return;
   source_.SetSharing(shares);
-  if (!shares) returns_.OnEarlierRunEnded(run_->Now(), held_bytes_);
+  if (!shares) returns_.OnEarlierRunEnded(run_->Now(), held_.bytes);
 }
 
 void Transfer::Drain(base::Callback<void()> drained) {
@@ -130,15 +130,15 @@ void Transfer::Hold(const client::DeliveryView& message) {
   const bool is_returned = message.redelivered && (shares_ || returns_.is_collecting());
   if (is_returned) returns_.OnReturned(run_->Now());
   (is_returned ? returned_ : waiting_).PushBack({.content = KeptMessage(message), .bytes = bytes});
-  ++held_;
-  held_bytes_ += bytes;
+  ++held_.messages;
+  held_.bytes += bytes;
 }
 
 void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
   if (fate == MessageSink::Fate::kAccepted) {
     if (options_.on_accepted) options_.on_accepted();
     is_doubted_ = false;
-    if (copies_ == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
+    if (held_.copies == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   } else {
     ++run_->counters().dropped;
   }
@@ -149,7 +149,7 @@ void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
 void Transfer::OnRefused(HeldMessage message, const std::string& why) {
   ++run_->counters().refused;
   // Other messages can pass this one.
-  if (copies_ == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
+  if (held_.copies == 0 && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   const bool rejects = options_.rejects_refused && options_.refused_queue.empty();
   if (!message.is_isolated) {
     run_->log().Warning("link.message_refused", {{"bytes", message.content.view().body.size()},
@@ -168,11 +168,11 @@ void Transfer::Settle(const HeldMessage& message) {
 }
 
 void Transfer::Release(const HeldMessage& message) {
-  --held_;
-  held_bytes_ -= message.bytes;
+  --held_.messages;
+  held_.bytes -= message.bytes;
   NearLimit& near_limit = run_->memory().near_limit;
   const bool is_copy = NearLimit::IsCopy(message.content.tag());
-  if (is_copy) --copies_;
+  if (is_copy) --held_.copies;
   const bool was_dropped = near_limit.Remove(message.content.tag());
   if (!is_copy || was_dropped) ++run_->counters().settled;
 }
@@ -190,7 +190,8 @@ void Transfer::OnSinkFailed(const absl::Status& why) {
 void Transfer::Update() {
   if (run_->IsOver() || std::exchange(is_updating_, true)) return;
   // The single message of a probe would return behind the others.
-  const bool sends = ends_consumer_ ? held_ == 1 && !options_.source.has_siblings : !is_draining_;
+  const bool sends =
+      ends_consumer_ ? held_.messages == 1 && !options_.source.has_siblings : !is_draining_;
   if (sends) SendWaiting();
   source_.Update(DemandOnSource());
   if (ends_consumer_ && !source_.is_consuming() && !source_.is_changing()) StopSending();
@@ -198,18 +199,18 @@ void Transfer::Update() {
   // A handover needs the answers and the returns that are behind the messages, and RabbitMQ closes
   // a connection that is not read for 30 s. So only the node's limit applies then.
   const bool hands_over = shares_ || returns_.is_collecting() || is_handing_over_ || ends_consumer_;
-  const size_t stuck_bytes = hands_over ? held_bytes_ : isolated_.bytes();
+  const size_t stuck_bytes = hands_over ? held_.bytes : isolated_.bytes();
   // NearLimit counts the copies. The link holds no other messages meanwhile.
-  copies_ > 0 ? run_->SetHeldBytes(0, 0)
-              : run_->SetHeldBytes(held_bytes_ - stuck_bytes, stuck_bytes);
-  const bool awaits_siblings = return_at_ && held_ > 0 && run_->Now() < *return_at_;
+  held_.copies > 0 ? run_->SetHeldBytes(0, 0)
+                   : run_->SetHeldBytes(held_.bytes - stuck_bytes, stuck_bytes);
+  const bool awaits_siblings = return_at_ && held_.messages > 0 && run_->Now() < *return_at_;
   if (ends_consumer_ || awaits_siblings) pace_->Set(kEndLookPause, [this] { Update(); });
   if (source_.is_changing()) return;
   if (is_draining_) {
     if (!sink_->AwaitsAnswers() && !awaits_siblings) std::exchange(drained_, nullptr)();
-  } else if (is_open_ && copies_ == 0 && source_.IsDone()) {
+  } else if (is_open_ && held_.copies == 0 && source_.IsDone()) {
     run_->Finish();
-  } else if (is_open_ && !is_reported_ && (!is_doubted_ || held_ == isolated_.size())) {
+  } else if (is_open_ && !is_reported_ && (!is_doubted_ || held_.messages == isolated_.size())) {
     is_reported_ = true;
     run_->OnDestinationWorks();
   }
@@ -221,14 +222,14 @@ void Transfer::Update() {
 Demand Transfer::DemandOnSource() const {
   if (ends_consumer_) return Demand::kEnd;
   if (options_.when_empty == WhenEmpty::kFinish && !source_.is_warren() && source_.is_consuming()) {
-    if (is_draining_ ? sink_->AwaitsAnswers() : held_ > 0) return Demand::kStay;
+    if (is_draining_ ? sink_->AwaitsAnswers() : held_.messages > 0) return Demand::kStay;
   }
   // Otherwise acknowledgements could still wait when the connection closes.
   if (is_draining_ && source_.EndsQuietly()) return Demand::kStay;
   if (returns_.is_collecting() && !is_draining_) return Demand::kKeep;
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
-  return is_open_ && copies_ == 0 && !is_draining_ ? Demand::kTake : Demand::kKeep;
+  return is_open_ && held_.copies == 0 && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
 // At a Warren source, the end of the sharing has renewed the consumer already. A single active
@@ -237,7 +238,7 @@ bool Transfer::AwaitsEarlierRun() {
   if (!returns_.is_collecting()) return shares_;
   const bool needs_credit =
       source_.IsFull() && !source_.is_warren() && !options_.source.must_not_cancel;
-  if (returns_.Look(run_->Now(), {held_bytes_, source_.is_changing(), needs_credit}))
+  if (returns_.Look(run_->Now(), {held_.bytes, source_.is_changing(), needs_credit}))
     source_.Renew();
   if (!returns_.is_collecting()) return false;
   pace_->Set(returns_.next_look() - run_->Now(), [this] { Update(); });
@@ -282,8 +283,8 @@ void Transfer::OnCounted(const client::Reply& queue) {
   run_->SetBacklog(queue.messages);
   other_consumers_ = queue.consumers - (queue.consumers > 0 && source_.is_consuming() ? 1 : 0);
   const bool is_alone = other_consumers_ == 0 || run_->Now() - created_ > kOldConsumerMax;
-  const bool is_empty = queue.messages == 0 && held_ == 0 && is_alone && source_.is_consuming() &&
-                        (queue.consumers > 0 || !source_.is_warren());
+  const bool is_empty = queue.messages == 0 && held_.messages == 0 && is_alone &&
+                        source_.is_consuming() && (queue.consumers > 0 || !source_.is_warren());
   const bool was_empty = taken_when_empty_ == source_.taken();
   taken_when_empty_ = is_empty ? std::optional(source_.taken()) : std::nullopt;
   if (!is_empty || !was_empty || options_.when_empty == WhenEmpty::kContinue) return;
@@ -318,7 +319,7 @@ std::string Transfer::Problem() const {
   if (text.empty()) text = sink_->Problem();
   if (!text.empty()) text = absl::StrCat("destination ", run_->Uri(End::kDestination), ": ", text);
   const bool is_stuck_probe = isolated_.size() > 0 && source_.WaitsForProbe();
-  if (copies_ == 0 && !is_stuck_probe) return text;
+  if (held_.copies == 0 && !is_stuck_probe) return text;
   return absl::StrCat(text, text.empty() ? "" : "; ",
                       "the link takes no messages until the destination accepts one, because the "
                       "source would soon drop them: its delivery limit is assumed to be ",
@@ -326,8 +327,8 @@ std::string Transfer::Problem() const {
 }
 
 void Transfer::Describe(LinkStatus* status) const {
-  status->held_messages = held_;
-  status->held_bytes = held_bytes_;
+  status->held_messages = held_.messages;
+  status->held_bytes = held_.bytes;
   status->isolated_messages = isolated_.size();
 }
 

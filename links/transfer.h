@@ -86,7 +86,7 @@ class Transfer {
   // Returns true if further stops of the link could use up the delivery limit of its messages.
   // A migration avoids that by itself, without duplicates; see federation::MoveStop.
   bool IsEndangeredByStops() const {
-    return held_ > 0 && source_.WouldSeeManyReturns() && !options_.source.is_quorum_queue;
+    return held_.messages > 0 && source_.WouldSeeManyReturns() && !options_.source.is_quorum_queue;
   }
   bool AwaitsAnswers() const { return sink_->AwaitsAnswers(); }
   // Returns why messages do not flow, or an empty text.
@@ -122,9 +122,12 @@ class Transfer {
 
   base::Ring<HeldMessage> returned_;  // By an earlier run.
   base::Ring<HeldMessage> waiting_;
-  size_t held_ = 0;  // Messages in all places.
-  size_t held_bytes_ = 0;
-  size_t copies_ = 0;  // From NearLimit::Resend().
+  struct Held {  // In all places.
+    size_t messages = 0;
+    size_t bytes = 0;
+    size_t copies = 0;  // The messages from NearLimit::Resend().
+  };
+  Held held_;
 
   bool is_wanted_;
   bool is_open_ = false;      // The sink.

@@ -80,8 +80,8 @@ void SocketClient::StartCloseTimer() {
 
 std::optional<base::MonotonicTime> SocketClient::NextDeadline() const {
   if (IsOver()) return std::nullopt;
-  return Earlier(Earlier(send_timer_.next, receive_timer_.next),
-                 Earlier(Earlier(close_deadline_, timer_), Deadline()));
+  return base::Earliest(
+      {send_timer_.next, receive_timer_.next, close_deadline_, timer_, Deadline()});
 }
 
 bool SocketClient::HeartbeatTimer::IsDue(base::MonotonicTime now) {

@@ -47,7 +47,7 @@ class SocketClient : public net::Conversation, public ClientContext {
     if (!std::exchange(is_dirty_, true)) wake_();
   }
   // Calls OnTimer() once, at the earliest of the times that were set since its last call.
-  void SetTimer(base::MonotonicTime at) { timer_ = Earlier(timer_, at); }
+  void SetTimer(base::MonotonicTime at) { timer_ = base::Earliest({timer_, at}); }
 
  protected:
   virtual void SendHeartbeat() = 0;

@@ -14,25 +14,25 @@ constexpr absl::Duration kCheckStandbyEvery = absl::Milliseconds(250);
 
 void ClientContext::SetBlocked(std::string_view reason) {
   if (is_leaving_) return;
-  alarm_ = std::string(reason);
+  blocking_.alarm = std::string(reason);
   MaybeUnblock();  // Clients are blocked when they publish.
 }
 
 void ClientContext::Block(std::string_view reason) {
-  is_blocked_ = true;
+  blocking_.is_active = true;
   Announce(reason);
 }
 
 void ClientContext::Announce(std::string_view reason) {
-  if (std::exchange(is_told_blocked_, true)) return;
+  if (std::exchange(blocking_.is_told, true)) return;
   platform_.registry->OnBlocked(*this, reason);
   OnBlocked(reason);
 }
 
 void ClientContext::MaybeUnblock() {
-  if (!alarm_.empty() || awaits_standby()) return;
-  is_blocked_ = false;
-  if (!at_quota_ && std::exchange(is_told_blocked_, false)) OnBlocked("");
+  if (!blocking_.alarm.empty() || awaits_standby()) return;
+  blocking_.is_active = false;
+  if (!at_quota_ && std::exchange(blocking_.is_told, false)) OnBlocked("");
   Wake();
 }
 
@@ -51,7 +51,7 @@ void ClientContext::AwaitStandby(std::vector<QueuePointer> queues, base::Callbac
     return platform_.topology()->IsCatchingUp(*queue);
   });
   standby_waits_.push_back({std::move(queues), std::move(resume)});
-  check_standby_at_ = Earlier(check_standby_at_, platform_.now() + kCheckStandbyEvery);
+  checks_.standby = base::Earliest({checks_.standby, platform_.now() + kCheckStandbyEvery});
   Block(is_restore ? "a restore moves held messages" : "the standby is too far behind");
   Wake();
 }
@@ -63,8 +63,8 @@ void ClientContext::CheckStandby(base::MonotonicTime now) {
     const bool continues = std::ranges::any_of(wait.queues, is_held_back);
     (continues ? standby_waits_ : ended).push_back(std::move(wait));
   }
-  check_standby_at_.reset();
-  if (awaits_standby()) check_standby_at_ = now + kCheckStandbyEvery;
+  checks_.standby.reset();
+  if (awaits_standby()) checks_.standby = now + kCheckStandbyEvery;
   MaybeUnblock();
   for (StandbyWait& wait : ended) {
     if (!is_leaving_) wait.resume();

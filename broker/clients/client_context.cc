@@ -141,13 +141,12 @@ void ClientContext::LogInAs(PrincipalPointer principal) {
 }
 
 void ClientContext::SetDeadlinesOfPrincipal() {
-  check_expiry_at_ = check_permissions_at_ = std::nullopt;
+  checks_.expiry = checks_.access = std::nullopt;
   if (const auto expiry = principal_->expiry()) {
-    check_expiry_at_ =
-        platform_.now() + std::min(*expiry - platform_.wall_now(), kCheckExpiryEvery);
+    checks_.expiry = platform_.now() + std::min(*expiry - platform_.wall_now(), kCheckExpiryEvery);
   }
   if (const auto every = principal_->check_interval()) {
-    check_permissions_at_ = platform_.now() + *every;
+    checks_.access = platform_.now() + *every;
   }
 }
 
@@ -378,34 +377,33 @@ void ClientContext::EndTurn() {
 }
 
 void ClientContext::CheckChannelsAt(base::MonotonicTime at) {
-  check_channels_at_ = Earlier(check_channels_at_, at);
+  checks_.channels = base::Earliest({checks_.channels, at});
 }
 
 std::optional<base::MonotonicTime> ClientContext::Deadline() const {
   if (login_ != nullptr) return login_->answer_at;
-  return Earlier(Earlier(check_expiry_at_, check_permissions_at_),
-                 Earlier(check_channels_at_, check_standby_at_));
+  return base::Earliest({checks_.expiry, checks_.access, checks_.channels, checks_.standby});
 }
 
 void ClientContext::OnTime(base::MonotonicTime now) {
   constexpr absl::Duration kCheckEvery = absl::Seconds(1);  // A channel may hold many messages.
   if (login_ != nullptr && login_->answer_at && now >= *login_->answer_at) AnswerLogin();
-  if (check_expiry_at_ && now >= *check_expiry_at_) {
+  if (checks_.expiry && now >= *checks_.expiry) {
     const absl::Duration left =
         principal_->expiry().value_or(absl::InfiniteFuture()) - platform_.wall_now();
-    check_expiry_at_ = now + std::min(left, kCheckExpiryEvery);
+    checks_.expiry = now + std::min(left, kCheckExpiryEvery);
     if (left <= absl::ZeroDuration()) {
-      check_expiry_at_.reset();
+      checks_.expiry.reset();
       Disconnect("credential expired");
     }
   }
-  if (check_permissions_at_ && now >= *check_permissions_at_) {
-    check_permissions_at_ = now + principal_->check_interval().value_or(kCheckEvery);
+  if (checks_.access && now >= *checks_.access) {
+    checks_.access = now + principal_->check_interval().value_or(kCheckEvery);
     OnPermissionsChanged();
   }
-  if (check_standby_at_ && now >= *check_standby_at_) CheckStandby(now);
-  if (!check_channels_at_ || now < *check_channels_at_) return;
-  check_channels_at_.reset();
+  if (checks_.standby && now >= *checks_.standby) CheckStandby(now);
+  if (!checks_.channels || now < *checks_.channels) return;
+  checks_.channels.reset();
   for (const auto& [number, channel] : channels_) {
     const std::optional<base::MonotonicTime> next = channel->CheckDeadlines(now);
     if (next) CheckChannelsAt(std::max(*next, now + kCheckEvery));
@@ -416,12 +414,12 @@ void ClientContext::OnTime(base::MonotonicTime now) {
 
 void ClientContext::BeginClosing() {
   is_leaving_ = true;
-  is_logging_in_ = is_blocked_ = is_told_blocked_ = false;
+  is_logging_in_ = blocking_.is_active = blocking_.is_told = false;
   at_quota_.reset();
   quota_waits_ = 0;
-  alarm_.clear();
+  blocking_.alarm.clear();
   standby_waits_.clear();
-  check_standby_at_.reset();
+  checks_.standby.reset();
   login_.reset();
   lifetime_.End();
 }
@@ -507,8 +505,8 @@ void ClientContext::End(std::string_view reason) {
 // ---- For operators ------------------------------------------------------------------------------
 
 ConnectionRow ClientContext::Describe() const {
-  const char* state = !alarm_.empty() ? "blocking" : awaits_quota() ? "flow" : "running";
-  if (is_told_blocked_) state = "blocked";
+  const char* state = !blocking_.alarm.empty() ? "blocking" : awaits_quota() ? "flow" : "running";
+  if (blocking_.is_told) state = "blocked";
   if (!has_entered_) state = "starting";
   if (is_leaving_) state = "closing";
   return {.id = id_,

@@ -83,7 +83,7 @@ class ClientContext : public Client {
   // Call when the client has sent data that may need much memory, such as a part of a message.
   // During an alarm, the client is blocked from then on.
   void NotePublisher() {
-    if (!alarm_.empty()) Block(alarm_);
+    if (!blocking_.alarm.empty()) Block(blocking_.alarm);
   }
   // Returns whether the publishers of the queue must wait for the standby. Uses the topology.
   bool IsHeldBack(const cluster::Queue& queue) const;
@@ -148,13 +148,13 @@ class ClientContext : public Client {
   void RemoveChannels();  // The destructor of the subclass must call it.
   const Channels& channels() const { return channels_; }
 
-  const std::string& alarm() const { return alarm_; }  // The reason; empty: no alarm.
-  bool is_blocked() const { return is_blocked_; }
-  bool is_told_blocked() const { return is_told_blocked_; }  // Also by a quota.
+  const std::string& alarm() const { return blocking_.alarm; }  // The reason; empty: no alarm.
+  bool is_blocked() const { return blocking_.is_active; }
+  bool is_told_blocked() const { return blocking_.is_told; }  // Also by a quota.
   // Returns whether the client's next request must wait: for a login, while it is blocked, or
   // because routing has used up the turn.
   bool IsPaused() const {
-    return is_logging_in_ || is_blocked_ || route_steps_ > kRouteStepsPerTurn;
+    return is_logging_in_ || blocking_.is_active || route_steps_ > kRouteStepsPerTurn;
   }
   void EndTurn();
   std::optional<base::MonotonicTime> Deadline() const;
@@ -178,6 +178,17 @@ class ClientContext : public Client {
   struct OwnQueue {
     std::string name;
     cluster::GroupId group;
+  };
+  struct Checks {  // When each is due.
+    std::optional<base::MonotonicTime> expiry;
+    std::optional<base::MonotonicTime> access;
+    std::optional<base::MonotonicTime> channels;
+    std::optional<base::MonotonicTime> standby;
+  };
+  struct Blocking {
+    std::string alarm;       // Its reason. The client is blocked only when it publishes.
+    bool is_active = false;  // The client is not read.
+    bool is_told = false;    // Also about a quota, which does not stop the reading.
   };
   struct AtQuota {
     base::MonotonicTime until;  // At least.
@@ -218,10 +229,7 @@ class ClientContext : public Client {
   std::string vhost_;
   std::string mechanism_;
   std::unique_ptr<PendingLogin> login_;
-  std::optional<base::MonotonicTime> check_expiry_at_;
-  std::optional<base::MonotonicTime> check_permissions_at_;
-  std::optional<base::MonotonicTime> check_channels_at_;
-  std::optional<base::MonotonicTime> check_standby_at_;
+  Checks checks_;
   std::vector<StandbyWait> standby_waits_;
   std::shared_ptr<VhostQuota> quota_;
   QuotaCharge memory_;
@@ -230,22 +238,14 @@ class ClientContext : public Client {
   Channels channels_;
   std::vector<cluster::GroupId> acknowledged_;  // Since SendAcknowledgements(). Sorted.
   std::vector<OwnQueue> own_queues_;            // Some may have been deleted.
-  std::string alarm_;
+  Blocking blocking_;
   uint64_t route_steps_ = 0;  // Since EndTurn().
   bool is_logging_in_ = false;
   bool has_entered_ = false;
-  bool is_blocked_ = false;
-  bool is_told_blocked_ = false;
   bool is_leaving_ = false;
   bool has_exclusive_queues_ = false;
   base::Callback<void()> left_;
   Lifetime lifetime_;
 };
-
-// Returns the earlier one of two optional deadlines.
-inline std::optional<base::MonotonicTime> Earlier(std::optional<base::MonotonicTime> a,
-                                                  std::optional<base::MonotonicTime> b) {
-  return !a || (b && *b < *a) ? b : a;
-}
 
 }  // namespace warren::broker

@@ -9,9 +9,7 @@
 #include "broker/messages/message_position.h"
 #include "broker/ports/availability.h"
 #include "broker/publishing/reply_to.h"
-#include "broker/settings/cluster_name.h"
 #include "broker/settings/ineffective_settings.h"
-#include "broker/settings/server_properties.h"
 #include "broker/shard/loss_events.h"
 #include "broker/standby/flow_source.h"
 #include "broker/standby/host/site_host.h"
@@ -38,25 +36,6 @@ std::string UniqueClusterName(const replication::NodeIdentity& node) {
 std::optional<uint64_t> SocketsMax(const NodeLimits& limits) {
   if (!limits.connections_max) return std::nullopt;
   return *limits.connections_max + *limits.connections_max / 10 + 16;
-}
-
-// Incomplete messages may use an eighth of the memory at which the alarm starts, so that they
-// cannot cause the alarm alone. But each connection may have two messages of the maximum size.
-// Each shard keeps its share even if another one has taken the whole eighth.
-UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
-                                    const absl::StatusOr<Resources>& resources, size_t shards) {
-  constexpr uint64_t kShardBytesMax = uint64_t{1} << 30;
-  if (base::IsPlanted<PlantedBug::kUnfinishedUnlimited>(config.planted_bug)) {
-    return {.connection_bytes_max = kShardBytesMax, .shard_bytes_max = kShardBytesMax};
-  }
-  const uint64_t memory_max =
-      resources.ok() ? LimitsOf(config.alarms, *resources).memory_used_max : 0;
-  const uint64_t two_messages = 2 * config.clients.message_bytes_max;
-  const uint64_t share = std::min(memory_max / 8 / shards, kShardBytesMax);
-  const uint64_t whole = std::min(memory_max / 8, kShardBytesMax);
-  return {.connection_bytes_max = std::max(whole / 2, two_messages),
-          .shard_bytes_max = std::max(share, two_messages),
-          .node_bytes_max = whole};
 }
 
 // After the loss of a majority, streams may give the offsets of lost messages to new ones.
@@ -133,7 +112,7 @@ class ShardBroker::History final : public HistoryRecorder {
     ShardBroker* const target = shared_->shards[shard];
     shared_->node->Post(shard, [target, exchange, message = message, pending = std::move(pending),
                                 bytes](Shard&) mutable {
-      target->history_->Note(*exchange, std::move(message));
+      target->tasks_->history().Note(*exchange, std::move(message));
       *pending -= bytes;
     });
   }
@@ -158,7 +137,6 @@ class ShardBroker::History final : public HistoryRecorder {
 ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
     : shared_(shared),
       number_(number),
-      logger_(shared->logger),
       event_publisher_(shared->config->own_exchanges, shared->config->node_name, shared->clock),
       clients_({.counts = &shared->counts,
                 .counts_changed = [this] { SendCountChanges(); },
@@ -170,9 +148,9 @@ ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
                 .logger = shared->logger,
                 .logins = &shared->logins,
                 .ledger = &shared->losses}),
+      services_(shared),
       replies_(std::make_unique<Replies>(this)),
       recorder_(std::make_unique<History>(shared)),
-      client_config_(shared->config->clients),
       // Each shard uses different numbers.
       last_connection_(number) {}
 
@@ -204,9 +182,9 @@ void ShardBroker::Begin(Shard* shard) {
   replica_reconciler_ = std::make_unique<ReplicaReconciler>(
       shard, [this](GroupId group) { return FindQueue(group); },
       [this] { return shared_->node->Reachability(); });
-  BeginNodeTasks();
   BeginQuotas();
-  BeginSites();
+  BeginStandby();
+  BeginNodeTasks();
   BeginEvents();
   BeginClients();
 }
@@ -223,21 +201,14 @@ void ShardBroker::BeginEvents() {
 }
 
 void ShardBroker::BeginClients() {
-  client_config_.planted_bug = shared_->config->planted_bug;
-  client_config_.unfinished =
-      UnfinishedLimitsOf(*shared_->config, shared_->read_resources(), shared_->shards.size());
-  platform_.config = &client_config_;
+  services_.Provide(&platform_);
   platform_.topology = [this]() -> const std::shared_ptr<const Topology>& {
     return topology_->Current();
   };
   platform_.directory = directory_.get();
   platform_.handles = handles_.get();
   platform_.authenticator = shared_->authenticator.get();
-  platform_.access = &access_;
   platform_.losses = &shared_->losses;
-  platform_.unfinished = &unfinished_;
-  platform_.exchange_watchers = &exchange_watchers_;
-  platform_.latencies = &latencies_;
   platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
   platform_.wall_now = [this] { return shard_->clock().WallNow(); };
   platform_.registry = &clients_;
@@ -278,36 +249,22 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 bool ShardBroker::AdmitSocket() {
   if (shared_->catalog->is_outdated() || !WhyNotActiveSite().empty()) return false;
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
-  UpdateServerProperties();
+  services_.UpdateServerProperties(*topology_->Current());
   last_connection_ += shared_->shards.size();
   return true;
 }
 
 void ShardBroker::SetFeatures(const OptionalFeatures& features) {
   event_publisher_.PublishEvents(features.publishes_events);
-  client_config_.disabled_exchange_types = features.disabled_exchange_types;
-  client_config_.stream_addresses = features.stream_addresses;
-  members_->Advertise(features.stream_addresses);
-  if (shared_->catalog->shard() == number_) members_->Tick(shared_->alarms.Get().alarms);
-}
-
-// Operators may rename the cluster or complete an upgrade. Existing connections are not told.
-void ShardBroker::UpdateServerProperties() {
-  const BrokerConfig& config = *shared_->config;
-  std::string name = ClusterName(*topology_->Current(), config.cluster_name);
-  const bool supports_links = SupportsLinks(*topology_->Current());
-  const bool is_set = !client_config_.server_properties.empty();
-  if (is_set && name == cluster_name_ && supports_links == announces_links_) return;
-  cluster_name_ = std::move(name);
-  announces_links_ = supports_links;
-  client_config_.server_properties =
-      ServerProperties(config.product, config.version, config.platform, cluster_name_);
-  if (announces_links_) AnnounceLinks(&client_config_.server_properties);
+  services_.config().disabled_exchange_types = features.disabled_exchange_types;
+  services_.config().stream_addresses = features.stream_addresses;
+  tasks_->members().Advertise(features.stream_addresses);
+  if (shared_->catalog->shard() == number_) tasks_->members().Tick(shared_->alarms.Get().alarms);
 }
 
 void ShardBroker::CloseConnections() {
   stopping_ = true;
-  client_config_.close_timeout = client_config_.stop_timeout;
+  services_.config().close_timeout = services_.config().stop_timeout;
   clients_.DisconnectIf([](const Client&) { return true; },
                         "broker forced connection closure with reason 'shutdown'",
                         Outage::kPlanned);
@@ -324,20 +281,7 @@ void ShardBroker::Tick() {
   std::erase_if(ending_queues_, [this](const auto& each) { return !shard_->Find(each.first); });
   if (serves_) quota_meter_->Tick();
   FollowSite();
-  if (shared_->catalog->shard() != number_) return;
-  shared_->reconciler->Tick();
-  history_->Tick();
-  resource_monitor_->Tick(shard_->Now());
-  count_exchange_->Tick();
-  sites_->Tick();
-  members_->SetStandbyProtocol(sites_->ProtocolOfPeer());
-  const AlarmState::Seen seen = shared_->alarms.Get();
-  const uint64_t disk_free = seen.resources.disk_free;
-  members_->SetDiskRoom(disk_free - std::min(disk_free, seen.limits.disk_free_min));
-  members_->Tick(seen.alarms);
-  SetDefaultMemoryQuota(seen);
-  replacer_->Tick();
-  remover_->Tick();
+  if (shared_->catalog->shard() == number_) tasks_->Tick();
 }
 
 template <typename Task>
@@ -351,7 +295,7 @@ void ShardBroker::OnAllShards(Task task) {
 void ShardBroker::SendCountChanges() {
   const ShardNo shard = shared_->catalog->shard();
   ShardBroker* const target = shared_->shards[shard];
-  shared_->node->Post(shard, [target](Shard&) { target->count_exchange_->SendChanges(); });
+  shared_->node->Post(shard, [target](Shard&) { target->tasks_->counts().SendChanges(); });
 }
 
 void ShardBroker::BeginNodeTasks() {
@@ -363,84 +307,47 @@ void ShardBroker::BeginNodeTasks() {
   if (shared_->node->ShardOfGroup(kCatalogGroup) == number_) {
     shared_->catalog->WhenOutdated([this, disconnect] { OnAllShards(disconnect); });
   }
-  resource_monitor_ = std::make_unique<ResourceMonitor>(ResourceMonitor::Platform{
-      .alarms = &shared_->alarms,
-      .config = shared_->config->alarms,
-      .read_resources = shared_->read_resources,
-      .log_is_short_of_space =
-          [this] { return shared_->node->GetDiskSpace() != log::DiskSpace::kEnough; },
-      .want_disk_space = [this](bool wanted) { shared_->node->WantDiskSpace(wanted); },
-      .on_alarms =
-          [this](const Alarms& before, const Alarms& now) {
-            shared_->quotas.context().has_memory_alarm = now.memory;
-            event_publisher_.OnAlarms(before, now);
-            members_->Tick(now);  // Tells the clients of all shards.
-          },
-      .find_largest_vhosts =
-          [this] {
-            const cluster::Catalog* const catalog = shared_->catalog->catalog();
-            return catalog == nullptr ? LargestVhosts()
-                                      : FindLargestVhosts(catalog->state(), shared_->quotas);
-          },
-      .logger = logger_});
-  count_exchange_ = std::make_unique<CountExchange>(shard_, &shared_->counts);
-  replacer_ = std::make_unique<MemberReplacer>(
-      MemberReplacer::Platform{.catalog = shared_->catalog,
-                               .shard = shard_,
-                               .after = shared_->config->cluster.replace_after,
-                               .logger = logger_});
-  remover_ = std::make_unique<TemporaryQueueRemover>(shared_->catalog, shard_,
-                                                     shared_->config->cluster.serves_in_minority
-                                                         ? cluster::DeletionCause::kNodeCutOff
-                                                         : cluster::DeletionCause::kNodeDown,
-                                                     shared_->config->planted_bug);
-  members_ = std::make_unique<ClusterStateMonitor>(ClusterStateMonitor::Platform{
-      .catalog = shared_->catalog,
-      .node = shared_->node,
-      .shard = shard_,
-      .logger = logger_,
-      .drained =
-          [this](const std::vector<replication::NodeId>& drained) {
-            OnAllShards(
-                [drained](ShardBroker& each) { each.replica_reconciler_->SetDrained(drained); });
-          },
-      .alarms =
-          [this](const Alarms& alarms) {
-            OnAllShards([alarms](ShardBroker& each) { each.clients_.SetAlarms(alarms); });
-          },
-      .protocol =
-          [this](uint32_t version) {
-            for (ShardNo shard = 0; shard < shared_->node->shards(); ++shard) {
-              shared_->node->Post(shard, [version](Shard& each) { each.UseProtocol(version); });
-            }
-          }});
-  if (shared_->node->ShardOfGroup(kCatalogGroup) == number_) members_->FollowProtocol();
+  const auto set_drained = [this](const std::vector<replication::NodeId>& drained) {
+    OnAllShards([drained](ShardBroker& each) { each.replica_reconciler_->SetDrained(drained); });
+  };
+  const auto set_alarms = [this](const Alarms& alarms) {
+    OnAllShards([alarms](ShardBroker& each) { each.clients_.SetAlarms(alarms); });
+  };
+  tasks_ = std::make_unique<NodeTasks>(NodeTasks::Platform{.shared = shared_,
+                                                           .shard = shard_,
+                                                           .handles = handles_.get(),
+                                                           .meter = quota_meter_.get(),
+                                                           .events = &event_publisher_,
+                                                           .set_drained = set_drained,
+                                                           .set_alarms = set_alarms},
+                                       ContextOfSite());
 }
 
 // ---- The catalog --------------------------------------------------------------------------------
 
 void ShardBroker::BeginFollowingCatalog() {
-  followed_ = topology_->Current();
-  followed_->ForEachVhost(
+  tasks_->Follow(topology_->Current());
+  topology_->Current()->ForEachVhost(
       [this](const VhostView& vhost) { shared_->losses.Open(vhost.record().name); });
 }
 
 void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
-  const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
-  members_->FollowProtocol();
-  if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
+  const std::shared_ptr<const Topology> now = topology_->Current();
+  const std::shared_ptr<const Topology> before = tasks_->Follow(now);
+  tasks_->members().FollowProtocol();
+  if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, shared_->logger);
   RefuseConfirmsOfLostQueues(changes);
   FollowQuotas(changes);
   FollowLosses(*before, shared_->catalog->catalog()->state(), changes,
                {platform_.node, platform_.incarnation}, &shared_->losses);
-  sites_->OnChanges(changes);
-  if (before->site().role != followed_->site().role) {
+  tasks_->sites().OnChanges(changes);
+  if (before->site().role != now->site().role) {
     OnAllShards([](ShardBroker& each) { each.FollowSite(); });
   }
   // Dead letters also wait for the end of a switchover.
-  if (before->HasRestores() || before->site().version != followed_->site().version)
+  if (before->HasRestores() || before->site().version != now->site().version)
     OnAllShards([](ShardBroker& each) { each.dead_letters_.OnRestoreProgress(); });
-  history_->OnChanges(*topology_->Current(), changes);
+  tasks_->history().OnChanges(*topology_->Current(), changes);
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());
   auto news = std::make_shared<std::vector<cluster::Change>>();
   for (const cluster::Change& change : changes) {
@@ -468,7 +375,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
 // Processes the changes that concern clients and queue handles, on each shard.
 void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
-  exchange_watchers_.OnChanges(changes);
+  services_.exchange_watchers().OnChanges(changes);
   LeaveKeptQueues(changes);
   LeaveEndingQueues(changes);
   if (std::ranges::any_of(changes, BeginsNewHistory)) {

@@ -1,7 +1,6 @@
 // ShardBroker: the part of the broker that runs on one shard.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -19,25 +18,14 @@
 #include "absl/status/statusor.h"
 
 #include "base/logging/logger.h"
-#include "broker/access/access_cache.h"
-#include "broker/accounting/loss_ledger.h"
 #include "broker/catalog/catalog_directory.h"
-#include "broker/catalog/cluster_state_monitor.h"
 #include "broker/catalog/queue_reconciler.h"
-#include "broker/catalog/replicas/member_replacer.h"
 #include "broker/catalog/replicas/replica_reconciler.h"
-#include "broker/catalog/temporary_queue_remover.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/clients/client_list.h"
-#include "broker/clients/exchange_watchers.h"
-#include "broker/clients/unfinished_bodies.h"
 #include "broker/dead_letters/vhost_publishers.h"
 #include "broker/events/system_event_publisher.h"
-#include "broker/limits/alarm_state.h"
 #include "broker/limits/alarms.h"
-#include "broker/limits/connection_counts.h"
-#include "broker/limits/login_throttle.h"
-#include "broker/limits/resource_monitor.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/ports/latencies.h"
 #include "broker/ports/metrics.h"
@@ -45,11 +33,11 @@
 #include "broker/ports/platform.h"
 #include "broker/publishing/message_router.h"
 #include "broker/queues/session_handles.h"
-#include "broker/quotas/count_exchange.h"
 #include "broker/quotas/quota_meter.h"
 #include "broker/settings/config.h"
-#include "broker/shard/exchange_history.h"
-#include "broker/shard/reply_consumers.h"
+#include "broker/shard/client_services.h"
+#include "broker/shard/node_tasks.h"
+#include "broker/shard/shared_state.h"
 #include "broker/shard/totals.h"
 #include "replication/session/queue_events.h"
 #include "replication/sharded_node.h"
@@ -61,37 +49,12 @@ class ReadShare;
 }  // namespace streams
 
 class FlowSource;
-class ShardBroker;
-class SiteHost;
 
 // The parts of the broker that operators enable and disable as plugins.
 struct OptionalFeatures {
   bool publishes_events = true;  // To the event exchange, if it is configured.
   std::set<std::string, std::less<>> disabled_exchange_types = {};
   cluster::StreamAddresses stream_addresses = {};
-};
-
-// State shared by all shards of a node. Must outlive them.
-struct SharedState {
-  const BrokerConfig* config = nullptr;
-  replication::ShardedNode* node = nullptr;
-  TopologyPublisher* publisher = nullptr;
-  CatalogHost* catalog = nullptr;
-  QueueReconciler* reconciler = nullptr;
-  const base::Clock* clock = nullptr;
-  std::unique_ptr<const Authenticator> authenticator;
-  std::function<uint64_t()> random;  // For random() and read_resources(), see CorePlatform.
-  std::function<absl::StatusOr<Resources>()> read_resources;
-  std::vector<ShardBroker*> shards;  // By number.
-  ConnectionCounts counts;
-  VhostQuotas quotas;
-  LossLedger losses;
-  LoginThrottle logins;
-  ReplyConsumers replies;
-  AlarmState alarms;
-  std::atomic<uint64_t> unfinished_bytes = 0;      // See UnfinishedBodies.
-  std::atomic<uint64_t> recent_entries_total = 0;  // See FlowSource.
-  base::Logger logger;
 };
 
 // Creates the connections of a shard. Owns the objects that they use: queue handles, the latest
@@ -154,7 +117,7 @@ class ShardBroker {
   // Accepts no new connections, and closes existing ones with reply code 320.
   void CloseConnections();
   // Call on the catalog's shard when the limits of alarms have changed.
-  void CheckResourcesNow() { resource_monitor_->CheckNow(shard_->Now()); }
+  void CheckResourcesNow() { tasks_->resources().CheckNow(shard_->Now()); }
 
   void AddTo(Totals* totals) const;  // Without counters and queues.
   void AddTo(Latencies* latencies) const;
@@ -177,7 +140,7 @@ class ShardBroker {
   Client* FindClient(uint64_t id) const { return clients_.Find(id); }  // Null: not on this shard.
   Directory& directory() { return *directory_; }
   QueueHandles& handles() { return *handles_; }
-  SiteHost& sites() { return *sites_; }  // Requires: this is the catalog's shard.
+  SiteHost& sites() { return tasks_->sites(); }  // Requires: this is the catalog's shard.
 
   VhostPublishers& dead_letters() { return dead_letters_; }
   // Events of this shard's groups. They are processed later.
@@ -220,17 +183,15 @@ class ShardBroker {
   void StartQuotas();
   void FollowQuotas(std::span<const cluster::Change> changes);
   void WakeAllMeters();
-  void SetDefaultMemoryQuota(const AlarmState::Seen& seen);
-  void BeginSites();
+  void BeginStandby();
+  SiteContext ContextOfSite();
   void FollowSite();
   void RefuseConfirmsOfLostQueues(std::span<const cluster::Change> changes);
   void LeaveKeptQueues(const std::vector<cluster::Change>& changes);
   bool Exists(const cluster::Queue& queue) const;
-  void UpdateServerProperties();
 
   SharedState* const shared_;
   const replication::ShardNo number_;
-  base::Logger logger_;
   replication::Shard* shard_ = nullptr;
   ProtocolCounters all_counters_;
   Counters& counters_ = all_counters_[""];
@@ -251,32 +212,17 @@ class ShardBroker {
 
   SystemEventPublisher event_publisher_;
   ClientList clients_;
-  ShardAccess access_;
-  UnfinishedBodies unfinished_{&shared_->unfinished_bytes};
-  ExchangeWatchers exchange_watchers_;
-  Latencies latencies_;
+  ClientServices services_;
   std::unique_ptr<Replies> replies_;
   std::unique_ptr<History> recorder_;
   std::unique_ptr<MessageRouter> router_;
-  ClientConfig client_config_;
   ClientPlatform platform_;
-  std::string cluster_name_;  // Sent to clients.
-  bool announces_links_ = false;
   uint64_t last_connection_ = 0;
   bool stopping_ = false;
   bool is_active_site_ = true;  // False: the clients were disconnected because of the site's role.
   std::string why_fenced_;      // See SiteContext::fence.
 
-  // The tasks of the node, which run only on the catalog's shard.
-  std::unique_ptr<ExchangeHistory> history_;
-  // The topology of the last FollowCatalog().
-  std::shared_ptr<const Topology> followed_ = Topology::Empty();
-  std::unique_ptr<CountExchange> count_exchange_;
-  std::unique_ptr<ResourceMonitor> resource_monitor_;
-  std::unique_ptr<ClusterStateMonitor> members_;
-  std::unique_ptr<MemberReplacer> replacer_;
-  std::unique_ptr<TemporaryQueueRemover> remover_;
-  std::unique_ptr<SiteHost> sites_;
+  std::unique_ptr<NodeTasks> tasks_;
 };
 
 }  // namespace warren::broker

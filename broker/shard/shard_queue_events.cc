@@ -88,8 +88,8 @@ bool ShardBroker::HasLettersToHandOver() {
     const QueuePointer queue = letters == 0 ? nullptr : FindQueueOrEnding(group.group());
     if (queue == nullptr) return;
     has_any = true;
-    logger_.Info("standby.switchover_awaits_letters",
-                 {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
+    shared_->logger.Info("standby.switchover_awaits_letters",
+                         {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
   });
   return has_any;
 }
@@ -144,9 +144,10 @@ void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
   counters_.dead_letters_unroutable += letters;
   const auto queue = FindQueueOrEnding(group);
   if (queue == nullptr)  // Its vhost was deleted.
-    return logger_.Warning("dead_letter.lost", {{"group", group.value()}, {"messages", letters}});
-  logger_.Warning("dead_letter.lost",
-                  {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
+    return shared_->logger.Warning("dead_letter.lost",
+                                   {{"group", group.value()}, {"messages", letters}});
+  shared_->logger.Warning("dead_letter.lost",
+                          {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
 }
 
 uint64_t ShardBroker::OnDiscarded(GroupId group, queue::Departure why, uint64_t messages) {
@@ -206,12 +207,12 @@ void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
   const auto queue = FindQueue(group);
   if (queue == nullptr) return;
   shared_->losses.Note({queue->vhost, Recurrences::kPoison, queue->name}, messages);
-  logger_.Warning("queue.delivery_limit_reached",
-                  {{"queue", queue->name},
-                   {"vhost", queue->vhost},
-                   {"messages", messages},
-                   {"limit", queue->config.delivery_limit.value_or(0)},
-                   {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
+  shared_->logger.Warning("queue.delivery_limit_reached",
+                          {{"queue", queue->name},
+                           {"vhost", queue->vhost},
+                           {"messages", messages},
+                           {"limit", queue->config.delivery_limit.value_or(0)},
+                           {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
 }
 
 // With pause_minority, a node that is suspected for long has lost its lease, and so its clients.
@@ -292,7 +293,7 @@ void ShardBroker::BeginDeadLetters() {
            },
        .now = [this] { return shard_->Now(); },
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-       .logger = logger_,
+       .logger = shared_->logger,
        .losses = &shared_->losses,
        .quotas = &shared_->quotas,
        .directory = directory_.get(),

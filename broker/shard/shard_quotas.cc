@@ -23,11 +23,6 @@ void ShardBroker::BeginQuotas() {
             return catalog == nullptr ? SIZE_MAX : catalog->state().members().size();
           },
       .reports = reports});
-  history_ =
-      std::make_unique<ExchangeHistory>(ExchangeHistory::Platform{.handles = handles_.get(),
-                                                                  .quotas = &shared_->quotas,
-                                                                  .meter = quota_meter_.get(),
-                                                                  .log = logger_});
   platform_.quotas = &shared_->quotas;
   platform_.keep_until_measured = [this](cluster::GroupId group, QuotaCharge&& reserved) {
     quota_meter_->KeepUntilMeasured(group, std::move(reserved));
@@ -53,17 +48,6 @@ std::shared_ptr<streams::ReadShare> ShardBroker::ReadShareOf(replication::GroupI
   read_shares_[vhost] = share;
   std::erase_if(read_shares_, [](const auto& each) { return each.second.expired(); });
   return share;
-}
-
-// Half of the memory at which the alarm starts. Operators lower that limit to block publishers, and
-// consumers must still be able to connect.
-void ShardBroker::SetDefaultMemoryQuota(const AlarmState::Seen& seen) {
-  constexpr uint64_t kBytesMin = uint64_t{64} << 20;
-  const uint64_t watermark =
-      std::max(seen.limits.memory_used_max,
-               LimitsOf(shared_->config->alarms, seen.resources).memory_used_max);
-  shared_->quotas.context().default_memory_bytes =
-      watermark == UINT64_MAX ? watermark : std::max(watermark / 2, kBytesMin);
 }
 
 // Quotas apply before the change is confirmed.

@@ -122,7 +122,7 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
 }
 
 void ShardBroker::AddTo(Latencies* latencies) const {
-  *latencies += latencies_;
+  *latencies += services_.latencies();
   latencies->replicate.Merge(shard_->append_times());
 }
 

@@ -14,7 +14,7 @@
 
 namespace warren::broker {
 
-void ShardBroker::BeginSites() {
+void ShardBroker::BeginStandby() {
   const BrokerConfig& config = *shared_->config;
   handles_->confirms().SetWaitsForStandby(
       [this] { return topology_->Current()->site().WaitsForStandby(); });
@@ -33,10 +33,17 @@ void ShardBroker::BeginSites() {
       // Dead letters count as a client, because a switchover must wait for them too.
       .serves_clients = [this] { return is_active_site_ || HasLettersToHandOver(); },
       .on_answer = [this](replication::NodeId from,
-                          standby::Note note) { sites_->OnAnswer(from, std::move(note)); },
+                          standby::Note note) { tasks_->sites().OnAnswer(from, std::move(note)); },
       .recent_bytes_max = config.recent_entries_bytes,
       .recent_total = &shared_->recent_entries_total,
       .bug = config.flows.planted_bug});
+  platform_.exceeds_standby_lag = [this](const cluster::Queue& queue) {
+    return flow_source_->lag().IsTooLarge(queue, shard_->Now());
+  };
+}
+
+SiteContext ShardBroker::ContextOfSite() {
+  const BrokerConfig& config = *shared_->config;
   const auto fence = [this](const std::string& why) {
     for (ShardBroker* const each : shared_->shards) {
       shared_->node->Post(each->number_, [each, why](replication::Shard&) {
@@ -45,21 +52,17 @@ void ShardBroker::BeginSites() {
       });
     }
   };
-  platform_.exceeds_standby_lag = [this](const cluster::Queue& queue) {
-    return flow_source_->lag().IsTooLarge(queue, shard_->Now());
-  };
-  sites_ = std::make_unique<SiteHost>(
-      SiteContext{.shard = shard_,
-                  .catalog = shared_->catalog,
-                  .queues = shared_->reconciler,
-                  .source = flow_source_.get(),
-                  .handles = handles_.get(),
-                  .random = shared_->random,
-                  .fence = fence,
-                  .supported_protocol = [this] { return members_->SupportedProtocol(); },
-                  .logger = logger_,
-                  .sender = config.flows,
-                  .lost_nodes = UnreachableNodes(config.cluster.replace_after)});
+  return {.shard = shard_,
+          .catalog = shared_->catalog,
+          .queues = shared_->reconciler,
+          .source = flow_source_.get(),
+          .handles = handles_.get(),
+          .random = shared_->random,
+          .fence = fence,
+          .supported_protocol = nullptr,
+          .logger = shared_->logger,
+          .sender = config.flows,
+          .lost_nodes = UnreachableNodes(config.cluster.replace_after)};
 }
 
 std::string ShardBroker::WhyNotActiveSite() {

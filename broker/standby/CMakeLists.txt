@@ -17,5 +17,6 @@ warren_test(
   NAME broker_standby_tests
   SOURCES
     follower/copy_delay_limit_test.cc returns/leader_wait_test.cc follower/removal_budget_test.cc
-    returns/earlier_returns_test.cc returns/rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc standby_lag_test.cc
+    returns/earlier_returns_test.cc returns/rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc
+    gateway/piece_reads_test.cc gateway/sent_batches_test.cc standby_lag_test.cc
   DEPS warren::broker_standby warren::test_support)

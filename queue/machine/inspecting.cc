@@ -31,18 +31,18 @@ uint64_t CreditToShow(const Consumer& consumer) {
 
 Counts QueueState::GetCounts() const {
   Counts counts;
-  counts.ready = ready_tally_.messages;
-  counts.ready_bytes = ready_tally_.bytes;
-  counts.leased = leased_tally_.messages;
-  counts.leased_bytes = leased_tally_.bytes;
-  counts.delayed = delayed_tally_.messages;
-  counts.delayed_bytes = delayed_tally_.bytes;
-  counts.retrying = retrying_tally_.messages;
-  counts.retrying_bytes = retrying_tally_.bytes;
-  counts.dead_letters = dead_tally_.messages;
-  counts.dead_letters_bytes = dead_tally_.bytes;
-  counts.persistent = persistent_tally_.messages;
-  counts.persistent_bytes = persistent_tally_.bytes;
+  counts.ready = tallies_.ready.messages;
+  counts.ready_bytes = tallies_.ready.bytes;
+  counts.leased = tallies_.leased.messages;
+  counts.leased_bytes = tallies_.leased.bytes;
+  counts.delayed = tallies_.delayed.messages;
+  counts.delayed_bytes = tallies_.delayed.bytes;
+  counts.retrying = tallies_.retrying.messages;
+  counts.retrying_bytes = tallies_.retrying.bytes;
+  counts.dead_letters = tallies_.dead.messages;
+  counts.dead_letters_bytes = tallies_.dead.bytes;
+  counts.persistent = tallies_.persistent.messages;
+  counts.persistent_bytes = tallies_.persistent.bytes;
   counts.consumers = consumers_.attached();
   counts.sessions = sessions_.all().size();
   counts.producers = producers_.CountLive(now_, config_.producers);
@@ -60,8 +60,8 @@ Counts QueueState::GetCounts() const {
 }
 
 uint64_t QueueState::LiveBytes() const {
-  return ready_tally_.bytes + leased_tally_.bytes + delayed_tally_.bytes + retrying_tally_.bytes +
-         dead_tally_.bytes;
+  return tallies_.ready.bytes + tallies_.leased.bytes + tallies_.delayed.bytes +
+         tallies_.retrying.bytes + tallies_.dead.bytes;
 }
 
 ConsumerView QueueState::View(const Consumer& consumer) const {
@@ -267,8 +267,8 @@ void QueueState::CheckInvariants() const {
   producers_.CheckInvariants();
   deduplication_.CheckInvariants();
   const base::IntervalSet keys = KeysIn(std::nullopt);
-  const uint64_t in_states = ready_tally_.messages + leased_tally_.messages +
-                             retrying_tally_.messages + dead_tally_.messages;
+  const uint64_t in_states = tallies_.ready.messages + tallies_.leased.messages +
+                             tallies_.retrying.messages + tallies_.dead.messages;
   if (planted_bug_ == PlantedBug::kNone) {
     WARREN_CHECK(keys.size() == in_states);
     WARREN_CHECK(keys.size() == messages_.live());

@@ -67,7 +67,7 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
   if (message.death) {
     MessageRecord record = RecordOf(message, position);
     record.expires = {};
-    if (message.persistent) persistent_tally_ += {1, message.size};
+    if (message.persistent) tallies_.persistent += {1, message.size};
     ApplyStrategy(messages_.Append(record, now_), *message.death, DeadLetterStrategy::kAtLeastOnce);
     if (message.producer.has_value()) producers_.Store(*message.producer, config_.producers);
     return Refusal::kNone;
@@ -96,8 +96,8 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
 
 bool QueueState::MustRefuseForLength(uint32_t size) const {
   if (config_.overflow == Overflow::kDropHead) return false;
-  const uint64_t messages = ready_tally_.messages + dead_tally_.messages + 1;
-  const uint64_t bytes = ready_tally_.bytes + dead_tally_.bytes + size;
+  const uint64_t messages = tallies_.ready.messages + tallies_.dead.messages + 1;
+  const uint64_t bytes = tallies_.ready.bytes + tallies_.dead.bytes + size;
   return (config_.max_length && messages > *config_.max_length) ||
          (config_.max_length_bytes && bytes > *config_.max_length_bytes);
 }
@@ -129,16 +129,16 @@ MessageRecord QueueState::RecordOf(const NewMessage& message, Position position)
 
 void QueueState::Store(const NewMessage& message, Position position) {
   const MessageRecord record = RecordOf(message, position);
-  if (message.persistent) persistent_tally_ += {1, message.size};
+  if (message.persistent) tallies_.persistent += {1, message.size};
   if (message.delay > 0) {
     const OrderKey delayed = delayed_messages_.Make().Append(record, now_);
     delayed_.Add(delayed, After(now_, message.delay));
-    delayed_tally_ += {1, message.size};
+    tallies_.delayed += {1, message.size};
     return;
   }
   const OrderKey key = messages_.Append(record, now_);
   ready_.Insert(record.level, {.first = key, .last = key});
-  ready_tally_ += {1, message.size};
+  tallies_.ready += {1, message.size};
 }
 
 }  // namespace warren::queue

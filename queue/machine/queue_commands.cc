@@ -12,7 +12,7 @@ void QueueState::On(const Configure& command) {
   const DeadLetterStrategy before = Strategy();
   config_ = command.config;
   if (before == DeadLetterStrategy::kAtLeastOnce && Strategy() != before) {
-    dead_tally_ = {};
+    tallies_.dead = {};
     for (const DeadLetterQueue::Letter& letter : dead_letters_.TakeAll()) {
       ApplyStrategy(letter.key, letter.reason, Strategy());
     }
@@ -31,12 +31,12 @@ void QueueState::On(const Purge& command) {
   balance_.out[Departure::kPurged] += ready_.size();
   for (const ReadySet::Level& level : ready_.levels()) {
     const MessageTable::Totals totals = messages_.TotalsOf(level.keys);
-    persistent_tally_ -= {totals.persistent, totals.persistent_bytes};
+    tallies_.persistent -= {totals.persistent, totals.persistent_bytes};
     tries_.Forget(level.keys);
     messages_.Release(level.keys);
   }
   ready_.Clear();
-  ready_tally_ = {};
+  tallies_.ready = {};
   if (!command.delayed) return;
   effects_->departures.purged += delayed_.size();
   while (const std::optional<OrderKey> key = delayed_.TakeAny()) FreeDelayed(*key);
@@ -44,9 +44,9 @@ void QueueState::On(const Purge& command) {
 
 void QueueState::FreeDelayed(OrderKey key) {
   const MessageRecord record = delayed_messages_->Get(key);
-  delayed_tally_ -= {1, record.size};
+  tallies_.delayed -= {1, record.size};
   ++balance_.out[Departure::kPurged];
-  if (record.persistent) persistent_tally_ -= {1, record.size};
+  if (record.persistent) tallies_.persistent -= {1, record.size};
   delayed_messages_.Make().Release({.first = key, .last = key});
 }
 

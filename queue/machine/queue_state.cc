@@ -69,7 +69,7 @@ std::optional<Time> QueueState::NextDeadline() const {
 // ---- State transitions of a message -----------------------------------------------------------
 
 void QueueState::MakeReady(KeyRange keys) {
-  ready_tally_ += Count(keys);
+  tallies_.ready += Count(keys);
   while (true) {
     // Consecutive messages of the same level become ready together.
     const Priority level = messages_.LevelOf(keys.first);
@@ -86,7 +86,7 @@ void QueueState::MakeReady(KeyRange keys) {
 MessageTotals QueueState::TakeFromReady(Priority level, KeyRange keys) {
   ready_.Erase(level, keys);
   const MessageTotals taken = Count(keys);
-  ready_tally_ -= taken;
+  tallies_.ready -= taken;
   return taken;
 }
 
@@ -120,7 +120,7 @@ void QueueState::ApplyStrategy(OrderKey key, DeathReason reason, DeadLetterStrat
   switch (strategy) {
     case DeadLetterStrategy::kAtLeastOnce:
       dead_letters_.Add(key, reason);
-      dead_tally_ += Count(one);
+      tallies_.dead += Count(one);
       return;
     case DeadLetterStrategy::kAtMostOnce:
       effects_->dead_letters.push_back(MakeDeadLetter(key, reason, /*confirm=*/false));
@@ -150,7 +150,7 @@ DeadLetter QueueState::MakeDeadLetter(OrderKey key, DeathReason reason, bool con
 }
 
 void QueueState::Free(KeyRange keys) {
-  persistent_tally_ -= {messages_.PersistentIn(keys), messages_.PersistentBytesIn(keys)};
+  tallies_.persistent -= {messages_.PersistentIn(keys), messages_.PersistentBytesIn(keys)};
   tries_.Forget(keys);
   messages_.Release(keys);
 }

@@ -214,12 +214,15 @@ class QueueState {
   ProducerTable producers_;
   DeduplicationCache deduplication_;
 
-  MessageTotals ready_tally_;
-  MessageTotals leased_tally_;
-  MessageTotals retrying_tally_;
-  MessageTotals dead_tally_;
-  MessageTotals delayed_tally_;
-  MessageTotals persistent_tally_;
+  struct Tallies {  // Each message is in one of the first five.
+    MessageTotals ready;
+    MessageTotals leased;
+    MessageTotals retrying;
+    MessageTotals dead;
+    MessageTotals delayed;
+    MessageTotals persistent;
+  };
+  Tallies tallies_;
   Balance balance_;  // Meaningless before Machine::kBalanceVersion.
 
   // State of the current Apply().

@@ -74,7 +74,7 @@ void QueueState::Deliver(Consumer& consumer, const ReadySet::Run& run) {
     balance_.out[Departure::kSentWithoutAck] += run.keys.size();
     Free(run.keys);
   } else {
-    leased_tally_ += taken;
+    tallies_.leased += taken;
     consumer.leases.Grant(run.keys, now_);
   }
   if (!consumer.IsForGet()) consumers_.Served(consumer);
@@ -141,8 +141,8 @@ void QueueState::On(const Get& command) {
 
 // For kDropHead. Dead letters do not count: each dropped message could become another one.
 bool QueueState::IsOverLimits() const {
-  return (config_.max_length && ready_tally_.messages > *config_.max_length) ||
-         (config_.max_length_bytes && ready_tally_.bytes > *config_.max_length_bytes);
+  return (config_.max_length && tallies_.ready.messages > *config_.max_length) ||
+         (config_.max_length_bytes && tallies_.ready.bytes > *config_.max_length_bytes);
 }
 
 void QueueState::EnforceLimits() {
@@ -182,7 +182,7 @@ void QueueState::On(const ConfirmDeadLetters& command) {
   effects_->departures.dead_letters_confirmed += gone.size();
   for (const DeadLetterQueue::Letter& letter : gone) {
     const KeyRange one{.first = letter.key, .last = letter.key};
-    dead_tally_ -= Count(one);
+    tallies_.dead -= Count(one);
     Free(one);
     ++balance_.out[DepartureOf(letter.reason)];
   }

@@ -26,7 +26,7 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
   const bool has_credit = settlement.verdict == Verdict::kReturnWithCredit ||
                           settlement.verdict == Verdict::kFailWithCredit;
   for (const KeyRange& keys : scratch_ranges_) {
-    leased_tally_ -= Count(keys);
+    tallies_.leased -= Count(keys);
     if (has_credit) consumer.Grant(keys.size());
     switch (settlement.verdict) {
       case Verdict::kSettle:
@@ -51,10 +51,10 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
         Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
         break;
       case Verdict::kFailAtEnd: {
-        const uint64_t ready_before = ready_tally_.messages;
+        const uint64_t ready_before = tallies_.ready.messages;
         Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
-        if (ready_tally_.messages > ready_before)
-          consumer.Grant(ready_tally_.messages - ready_before);
+        if (tallies_.ready.messages > ready_before)
+          consumer.Grant(tallies_.ready.messages - ready_before);
         break;
       }
       case Verdict::kUndelivered:
@@ -76,7 +76,7 @@ void QueueState::ReturnAll(Consumer& consumer, ReturnKind how) {
   const base::IntervalSet keys = consumer.leases.TakeAll();
   if (keys.empty()) return;
   const MessageTotals tally{keys.size(), messages_.TotalsOf(keys).bytes};
-  leased_tally_ -= tally;
+  tallies_.leased -= tally;
   if (ReturnTogether(keys, tally, how)) return;
   for (const base::IntervalSet::Run& run : keys.Runs()) {
     Return({OrderKey(run.first), OrderKey(run.last)}, how, Time());
@@ -95,7 +95,7 @@ bool QueueState::ReturnTogether(const base::IntervalSet& keys, const MessageTota
   const std::optional<Priority> level = messages_.CommonLevelIfNoneExpires(keys);
   if (!level || !tries_.CountAll(keys, failed)) return false;
   ready_.Insert(*level, keys);
-  ready_tally_ += tally;
+  tallies_.ready += tally;
   return true;
 }
 
@@ -134,7 +134,7 @@ void QueueState::ReturnPiece(KeyRange keys, const DeliveryCounts& tries, ReturnK
     if (spent) {
       DeadLetterOrDrop(key, DeathReason::kDeliveryLimit);
     } else if (due > now_) {
-      retrying_tally_ += Count({.first = key, .last = key});
+      tallies_.retrying += Count({.first = key, .last = key});
       retrying_.Add(key, due);
     } else {
       messages_.WatchExpiry(key);

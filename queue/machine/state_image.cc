@@ -84,29 +84,28 @@ void QueueState::SetState(QueueImage image) {
 }
 
 void QueueState::CountAll() {
-  ready_tally_ = leased_tally_ = retrying_tally_ = dead_tally_ = {};
-  delayed_tally_ = persistent_tally_ = {};
+  tallies_ = {};
   const auto count = [this](KeyRange keys, MessageTotals& tally) {
     tally += Count(keys);
-    persistent_tally_ += {messages_.PersistentIn(keys), messages_.PersistentBytesIn(keys)};
+    tallies_.persistent += {messages_.PersistentIn(keys), messages_.PersistentBytesIn(keys)};
   };
   const auto count_all = [this](const base::IntervalSet& keys, MessageTotals& tally) {
     const MessageTable::Totals totals = messages_.TotalsOf(keys);
     tally += {keys.size(), totals.bytes};
-    persistent_tally_ += {totals.persistent, totals.persistent_bytes};
+    tallies_.persistent += {totals.persistent, totals.persistent_bytes};
   };
-  for (const ReadySet::Level& level : ready_.levels()) count_all(level.keys, ready_tally_);
+  for (const ReadySet::Level& level : ready_.levels()) count_all(level.keys, tallies_.ready);
   for (const auto& [id, consumer] : consumers_.all()) {
-    count_all(consumer.leases.keys(), leased_tally_);
+    count_all(consumer.leases.keys(), tallies_.leased);
   }
-  for (const auto& [key, due] : retrying_.by_key()) count({key, key}, retrying_tally_);
+  for (const auto& [key, due] : retrying_.by_key()) count({key, key}, tallies_.retrying);
   for (const auto& [number, letter] : dead_letters_.letters()) {
-    count({letter.key, letter.key}, dead_tally_);
+    count({letter.key, letter.key}, tallies_.dead);
   }
   for (const auto& [key, due] : delayed_.by_key()) {
     const MessageRecord record = delayed_messages_->Get(key);
-    delayed_tally_ += {1, record.size};
-    if (record.persistent) persistent_tally_ += {1, record.size};
+    tallies_.delayed += {1, record.size};
+    if (record.persistent) tallies_.persistent += {1, record.size};
   }
 }
 

@@ -13,7 +13,7 @@ void QueueState::DoDueWork() {
     const std::optional<OrderKey> key = retrying_.TakeDue(now_);
     if (!key) break;
     const KeyRange one{.first = *key, .last = *key};
-    retrying_tally_ -= Count(one);
+    tallies_.retrying -= Count(one);
     MakeReady(one);
     messages_.WatchExpiry(*key);
   }
@@ -59,7 +59,7 @@ void QueueState::MakeDelayedAvailable() {
     if (!delayed) return;
     const KeyRange one{.first = *delayed, .last = *delayed};
     const MessageRecord record = delayed_messages_->Get(*delayed);
-    delayed_tally_ -= {1, record.size};
+    tallies_.delayed -= {1, record.size};
     delayed_messages_.Make().Release(one);
     const OrderKey key = messages_.Append(record, now_);
     MakeReady({.first = key, .last = key});
@@ -83,14 +83,14 @@ void QueueState::ExpireReady() {
 
 bool QueueState::IsUsedByLeases() const {
   return version_ >= 2 && config_.expires && !config_.expires_while_held &&
-         leased_tally_.messages > 0;
+         tallies_.leased.messages > 0;
 }
 
 // Returns nullopt while the queue is in use.
 std::optional<Time> QueueState::QueueExpiresAt() const {
   if (!config_.expires || consumers_.attached() > 0 || IsUsedByLeases()) return std::nullopt;
   // A quota must not drop the dead letters that were put back.
-  if (dead_tally_.messages > 0 && Strategy() != DeadLetterStrategy::kAtLeastOnce)
+  if (tallies_.dead.messages > 0 && Strategy() != DeadLetterStrategy::kAtLeastOnce)
     return std::nullopt;
   const Time due = After(last_used_, *config_.expires);
   return expiry_reported_ == Time() ? due : std::max(due, After(expiry_reported_, kExpiryRepeat));

@@ -14,7 +14,6 @@ namespace warren::broker {
 namespace {
 
 constexpr size_t kBatchBytes = 256 << 10;
-constexpr size_t kReadingsMax = 64;
 constexpr size_t kStepsPerItem = 2000;
 // The rounds of an idle cluster only show that the reader is not behind.
 constexpr absl::Duration kIdleRoundOfStandby = absl::Milliseconds(500);
@@ -42,16 +41,16 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       which_(which),
       is_upgraded_(context->HasHistories()),
       has_branches_(is_upgraded_ && (is_for_standby() || start.wants_branches)),
-      skipped_(start.skipped.begin(), start.skipped.end()),
       sender_(SenderConfigFor(which, context->sender), PositionsIn(start), context->Now()),
+      queues_{.skipped = {start.skipped.begin(), start.skipped.end()}},
       catalog_known_at_(context->shard->Now()),
       id_(context->random()),
       origin_(context->site().origin),
       began_at_(context->Now()) {
-  for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
+  for (const standby::QueuePosition& each : start.positions) queues_.copied.insert(each.queue);
   for (const standby::FullCopy& each : start.full) {
     sender_.SetFull(each.queue, each.entries);
-    full_.try_emplace(each.queue);
+    full_.queues.try_emplace(each.queue);
   }
   last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
   BeginPoll();
@@ -85,17 +84,9 @@ void FlowGateway::Tick() {
   if (is_of_copies() && !HasSameCopies()) return reader_.fail("the role of the site has changed");
   if (!is_upgraded_ && context_.HasHistories())
     return reader_.fail("the active site has been upgraded, so the flow begins again");
-  const absl::Duration patience = absl::FromChrono(read_timeout_.limit());
-  bool is_slow = false;
-  std::erase_if(readings_, [&](const auto& each) {
-    const bool is_reachable = context_.shard->Trusts(each.second.node);
-    if (is_reachable && now - each.second.began < patience) return false;
-    is_slow = is_slow || is_reachable;
-    --LoadOf(each.second.lane).readings;
-    sender_.OnRead(each.second.queue, std::nullopt);
-    return true;
-  });
-  if (is_slow) read_timeout_.OnTimeout();
+  reads_.EndLate(
+      now, [this](NodeId node) { return context_.shard->Trusts(node); },
+      [this](GroupId queue) { sender_.OnRead(queue, std::nullopt); });
   if (switchover_request_) TryBeginSwitchover();
   if (!switchover_ && MustRecordStandby()) {
     cluster::Site site = context_.site();
@@ -108,17 +99,17 @@ void FlowGateway::Tick() {
 // ----------------------------------------------------------------------------------
 
 void FlowGateway::OnChanges(std::span<const cluster::Change> changes) {
-  if (!has_sent_definitions_) return;
+  if (!definitions_.were_sent) return;
   // A catalog that was restored from a snapshot describes itself, and reports no deletions.
   if (!changes.empty() && std::holds_alternative<cluster::SettingsPut>(changes.front()))
-    must_describe_ = true;
+    definitions_.must_describe = true;
   for (const cluster::Change& change : changes) {
     // The reader knows neither the bindings nor the messages of a queue that was in memory.
     const auto* const put = std::get_if<cluster::QueuePut>(&change);
     if (put != nullptr && put->queue->uses_disk && put->queue->has_moved &&
-        !durable_.contains(std::pair(put->queue->vhost, put->queue->name))) {
-      must_describe_ = true;
-      untaken_.insert(put->queue->group);
+        !definitions_.durable.contains(std::pair(put->queue->vhost, put->queue->name))) {
+      definitions_.must_describe = true;
+      queues_.untaken.insert(put->queue->group);
     }
     AddChange(change);
   }
@@ -131,35 +122,36 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     const bool is_copied = IsCopied(queue, which_);
     SetCopied(queue.group, is_copied);
     FollowPolicies(queue);
-    if (!is_copied) untaken_.erase(queue.group);
+    if (!is_copied) queues_.untaken.erase(queue.group);
     if (!is_copied && queue.copy_of && queue.copy_of->origin == context_.site().origin)
-      untaken_.insert(queue.group);
-    const auto [known, is_new] = durable_.try_emplace({queue.vhost, queue.name}, is_copied);
+      queues_.untaken.insert(queue.group);
+    const auto [known, is_new] =
+        definitions_.durable.try_emplace({queue.vhost, queue.name}, is_copied);
     // It may have old messages, of which the current round knows nothing.
-    if (is_copied && !known->second) untaken_.insert(queue.group);
-    must_describe_ = must_describe_ || known->second != is_copied;
+    if (is_copied && !known->second) queues_.untaken.insert(queue.group);
+    definitions_.must_describe = definitions_.must_describe || known->second != is_copied;
     if (!is_new && !cluster::HasChangedType(queue)) return;
   } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
-    durable_.erase(std::pair(gone->queue->vhost, gone->queue->name));
-    if (copied_.contains(gone->queue->group) || skipped_.contains(gone->queue->group))
+    definitions_.durable.erase(std::pair(gone->queue->vhost, gone->queue->name));
+    if (queues_.copied.contains(gone->queue->group) || queues_.skipped.contains(gone->queue->group))
       ReviewDeletion(gone->queue->group, gone->queue->members);
     SetCopied(gone->queue->group, false);
-    untaken_.erase(gone->queue->group);
-    awaited_.erase(gone->queue->group);
+    queues_.untaken.erase(gone->queue->group);
+    queues_.awaited.erase(gone->queue->group);
   }
   const auto is_durable = [this](const cluster::Binding& binding) {
-    return durable_.contains(std::pair(binding.vhost, binding.destination));
+    return definitions_.durable.contains(std::pair(binding.vhost, binding.destination));
   };
-  AppendSteps(change, which_, is_durable, &steps_);
+  AppendSteps(change, which_, is_durable, &definitions_.steps);
 }
 
 void FlowGateway::SetCopied(GroupId queue, bool is_copied) {
   if (!is_copied) {
-    if (copied_.erase(queue) > 0) removed_.insert(queue);
+    if (queues_.copied.erase(queue) > 0) queues_.removed.insert(queue);
     ForgetFull(queue);
-  } else if (!skipped_.contains(queue)) {
-    copied_.insert(queue);
-    removed_.erase(queue);
+  } else if (!queues_.skipped.contains(queue)) {
+    queues_.copied.insert(queue);
+    queues_.removed.erase(queue);
     sender_.AddQueue(queue);
   }
 }
@@ -168,8 +160,8 @@ void FlowGateway::FollowPolicies(const cluster::Queue& queue) {
   if (!is_for_standby()) return;
   const bool is_urgent = queue.standby_mode == cluster::StandbyMode::kBoth;
   sender_.SetLane(queue.group, is_urgent ? standby::Lane::kUrgent : standby::Lane::kOrdinary);
-  awaited_.erase(queue.group);
-  if (is_urgent || queue.standby_lag_max != 0) awaited_.insert(queue.group);
+  queues_.awaited.erase(queue.group);
+  if (is_urgent || queue.standby_lag_max != 0) queues_.awaited.insert(queue.group);
 }
 
 // The standby reports a doubted queue as incomplete until it has set the copy aside. So the
@@ -182,50 +174,51 @@ void FlowGateway::ReviewDeletion(GroupId queue, std::span<const NodeId> members)
   const raft::LogTime read_at = context_.source->lag().coverage().TimeOf(queue);
   if (!context_.rewinds.MayHaveRewoundSince(read_at, members)) return;
   const std::optional<standby::Position> sent = sender_.SentOf(queue);
-  if (!sent || !HasLostNothing(state.LastHistoryOf(queue), *sent)) batch_.doubted.push_back(queue);
+  if (!sent || !HasLostNothing(state.LastHistoryOf(queue), *sent))
+    batches_.open().doubted.push_back(queue);
 }
 
 void FlowGateway::Describe() {
-  removed_.merge(copied_);
-  copied_.clear();
-  durable_.clear();
-  awaited_.clear();
-  absl::erase_if(untaken_, [this](GroupId id) { return !context_.state().FindQueue(id); });
-  steps_.clear();
+  queues_.removed.merge(queues_.copied);
+  queues_.copied.clear();
+  definitions_.durable.clear();
+  queues_.awaited.clear();
+  absl::erase_if(queues_.untaken, [this](GroupId id) { return !context_.state().FindQueue(id); });
+  definitions_.steps.clear();
   std::vector<cluster::Change> changes;
   context_.catalog->catalog()->Describe(&changes);
   for (const cluster::Change& change : changes) AddChange(change);
-  for (const GroupId queue : removed_) ReviewDeletion(queue, {});
-  for (const GroupId queue : skipped_) ReviewDeletion(queue, {});
+  for (const GroupId queue : queues_.removed) ReviewDeletion(queue, {});
+  for (const GroupId queue : queues_.skipped) ReviewDeletion(queue, {});
 }
 
 void FlowGateway::SendDefinitions() {
-  const bool is_whole = std::exchange(must_describe_, false);
+  const bool is_whole = std::exchange(definitions_.must_describe, false);
   if (is_whole) Describe();
-  if (!is_whole && steps_.empty()) return;
+  if (!is_whole && definitions_.steps.empty()) return;
   TakeItems();
   SendSourceState(is_whole);
-  const std::vector<cluster::Step> steps = std::exchange(steps_, {});
+  const std::vector<cluster::Step> steps = std::exchange(definitions_.steps, {});
   for (size_t at = 0; at == 0 || at < steps.size(); at += kStepsPerItem) {
     const auto part = std::span(steps).subspan(at, std::min(kStepsPerItem, steps.size() - at));
     const base::Bytes bytes =
         base::Bytes::Adopt(cluster::EncodeCommand(cluster::Batch{{part.begin(), part.end()}}));
-    batch_.items.emplace_back(standby::Definitions{.is_first = is_whole && at == 0,
-                                                   .is_last = at + part.size() == steps.size(),
-                                                   .steps = bytes});
-    batch_bytes_ += bytes.size();
-    if (batch_bytes_ >= kBatchBytes) SendBatch();
+    batches_.Add(standby::Definitions{.is_first = is_whole && at == 0,
+                                      .is_last = at + part.size() == steps.size(),
+                                      .steps = bytes},
+                 bytes.size(), standby::Lane::kOrdinary);
+    if (batches_.open_bytes() >= kBatchBytes) SendBatch();
   }
-  has_sent_definitions_ = true;
-  rounds_without_items_ = 0;
+  definitions_.were_sent = true;
+  pace_.rounds_without_items = 0;
 }
 
 // A backup compares the whole state with an earlier series, whose queues are unknown here.
 void FlowGateway::SendSourceState(bool is_whole) {
   if (!has_branches_) return;
   const cluster::State& state = context_.state();
-  absl::btree_set<GroupId> lost = removed_;
-  lost.insert(skipped_.begin(), skipped_.end());
+  absl::btree_set<GroupId> lost = queues_.removed;
+  lost.insert(queues_.skipped.begin(), queues_.skipped.end());
   if (is_whole) lost.insert(state.lost_groups().begin(), state.lost_groups().end());
   if (is_whole && is_of_copies()) {
     for (const auto& copy : cluster::SetAsideIn(state)) lost.insert(copy->group);
@@ -235,7 +228,7 @@ void FlowGateway::SendSourceState(bool is_whole) {
     const auto* const queue = state.FindQueue(id);
     return !state.IsLost(id) && !(is_of_copies() && queue != nullptr && (*queue)->set_aside);
   });
-  batch_.items.emplace_back(standby::SourceState{
+  batches_.open().items.emplace_back(standby::SourceState{
       .catalog = context_.CatalogHistory().Tail(is_whole ? standby::History::kBranchesMax : 1),
       .lost = {lost.begin(), lost.end()}});
 }
@@ -244,29 +237,23 @@ void FlowGateway::SendSourceState(bool is_whole) {
 // ---------------------------------------------------------------------------------------
 
 void FlowGateway::Pump() {
-  if (!has_sent_definitions_) return;
+  if (!definitions_.were_sent) return;
   TakeItems();
   StartReads(standby::Lane::kUrgent);
   StartReads(standby::Lane::kOrdinary);
-  const bool is_urgent = urgent_batch_bytes_ > 0 || is_coverage_due_;
-  if (readings_.empty() || (is_urgent && LoadOf(standby::Lane::kUrgent).readings == 0)) Flush();
+  const bool is_urgent = batches_.HasUrgentItems() || coverage_.is_due;
+  if (reads_.empty() || (is_urgent && !reads_.IsReading(standby::Lane::kUrgent))) Flush();
 }
 
 // Each lane has a whole window. So an urgent queue never waits for room that others have taken, and
 // a flood of urgent messages leaves half of the link to the others.
 void FlowGateway::StartReads(standby::Lane lane) {
-  const bool is_short = !awaited_.empty() && has_coverage();
-  const size_t window = is_short ? window_.bytes() : standby::SendWindow::kBytesMax;
-  const size_t urgent = urgent_unstored_bytes_ + urgent_batch_bytes_;
-  const size_t used =
-      lane == standby::Lane::kUrgent ? urgent : unstored_bytes_ + batch_bytes_ - urgent;
-  LaneLoad& load = LoadOf(lane);
-  for (; load.readings < kReadingsMax && used + load.readings * load.piece_bytes < window;
-       ++load.readings) {
+  const bool is_short = !queues_.awaited.empty() && has_coverage();
+  const size_t window = is_short ? batches_.window().bytes() : standby::SendWindow::kBytesMax;
+  while (reads_.HasRoom(lane, batches_.BytesOf(lane), window)) {
     const std::optional<standby::ReadRequest> read = sender_.NextRead(lane);
     if (!read) break;
-    readings_.emplace(++last_request_,
-                      Reading{read->queue, read->node, context_.shard->Now(), lane, polled_at_});
+    reads_.Add(++last_request_, {read->queue, read->node, context_.shard->Now(), lane, polled_at_});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
     context_.source->Ask(read->node,
@@ -276,22 +263,15 @@ void FlowGateway::StartReads(standby::Lane lane) {
 }
 
 void FlowGateway::OnRead(standby::ReadAnswer answer) {
-  const auto found = readings_.extract(answer.reply_to.request);
-  if (found.empty()) return;
-  const Reading& reading = found.mapped();
-  LaneLoad& load = LoadOf(reading.lane);
-  --load.readings;
+  const std::optional<PieceReads::Reading> found = reads_.Take(answer.reply_to.request);
+  if (!found) return;
+  const PieceReads::Reading& reading = *found;
   if (answer.piece && answer.piece->queue != reading.queue) answer.piece.reset();
   HoldRemovals(reading, &answer);
-  if (answer.piece) {
-    read_timeout_.OnSuccess(absl::ToChronoNanoseconds(context_.shard->Now() - reading.began));
-    load.piece_bytes =
-        std::max(SizeOf(*answer.piece), load.piece_bytes - load.piece_bytes / kReadingsMax);
-    unread_bytes_[reading.queue] = answer.bytes_behind;
-    if (answer.bytes_behind == 0) unread_bytes_.erase(reading.queue);
-  }
-  if (answer.is_consumed && std::ranges::count(batch_.consumed, reading.queue) == 0)
-    batch_.consumed.push_back(reading.queue);
+  if (answer.piece)
+    reads_.OnPiece(reading, SizeOf(*answer.piece), answer.bytes_behind, context_.shard->Now());
+  if (answer.is_consumed && std::ranges::count(batches_.open().consumed, reading.queue) == 0)
+    batches_.open().consumed.push_back(reading.queue);
   sender_.OnRead(reading.queue, std::move(answer.piece));
   Pump();
 }
@@ -304,26 +284,26 @@ void FlowGateway::TakeItems() {
     const bool is_safe_end = end != nullptr && end->is_safe;
     if (is_safe_end) {
       const absl::Duration idle = is_for_standby() ? kIdleRoundOfStandby : kIdleRoundOfBackup;
-      const bool is_awaited = rounds_without_items_ < 2 || has_held_confirms_ || switchover_;
-      if (!is_awaited && now - round_sent_at_ < idle) continue;
-      round_sent_at_ = now;
-      batch_.standby_cut = standby_cut;
-      end->incomplete.insert(end->incomplete.end(), untaken_.begin(), untaken_.end());
+      const bool is_awaited =
+          pace_.rounds_without_items < 2 || pace_.has_held_confirms || switchover_;
+      if (!is_awaited && now - pace_.round_sent_at < idle) continue;
+      pace_.round_sent_at = now;
+      batches_.open().standby_cut = standby_cut;
+      end->incomplete.insert(end->incomplete.end(), queues_.untaken.begin(), queues_.untaken.end());
       if (switchover_) CountSafeRound(*end);
     }
-    rounds_without_items_ = is_safe_end ? std::min(rounds_without_items_ + 1, 2) : 0;
+    pace_.rounds_without_items = is_safe_end ? std::min(pace_.rounds_without_items + 1, 2) : 0;
     const auto* const piece = std::get_if<standby::Piece>(&item);
-    if (piece != nullptr && piece->to.IsComplete()) untaken_.erase(piece->queue);
+    if (piece != nullptr && piece->to.IsComplete()) queues_.untaken.erase(piece->queue);
     if (piece != nullptr && piece->kind == standby::Piece::Kind::kSnapshot)
-      has_sent_snapshot_ = true;
+      pace_.has_sent_snapshot = true;
     const size_t bytes = piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
-    batch_bytes_ += bytes;
-    if (piece != nullptr && sender_.LaneOf(piece->queue) == standby::Lane::kUrgent)
-      urgent_batch_bytes_ += bytes;
+    const standby::Lane lane =
+        piece != nullptr ? sender_.LaneOf(piece->queue) : standby::Lane::kOrdinary;
     if (const auto* const gone = std::get_if<standby::Deletion>(&item))
-      unread_bytes_.erase(gone->queue);
-    batch_.items.push_back(std::move(item));
-    if (is_safe_end || batch_bytes_ >= kBatchBytes) SendBatch();
+      reads_.ForgetQueue(gone->queue);
+    batches_.Add(std::move(item), bytes, lane);
+    if (is_safe_end || batches_.open_bytes() >= kBatchBytes) SendBatch();
   }
 }
 
@@ -331,53 +311,38 @@ void FlowGateway::TakeItems() {
 void FlowGateway::Flush() {
   TakeItems();
   const bool cannot_wait =
-      has_held_confirms_ || context_.shard->Now() - coverage_taken_at_ >= kCoverageAwaitsBatch;
-  if (!batch_.items.empty() || (is_coverage_due_ && cannot_wait && unstored_.empty())) SendBatch();
-  if (!std::exchange(is_coverage_due_, false) || unstored_.empty()) return;
-  coverage_taken_at_ = context_.shard->Now();
-  standby::Coverage& coverage = unstored_.back().coverage.emplace(sender_.GetCoverage());
-  coverage.Exclude(std::vector<GroupId>(skipped_.begin(), skipped_.end()));
-  coverage.Exclude(std::vector<GroupId>(untaken_.begin(), untaken_.end()));
+      pace_.has_held_confirms || context_.shard->Now() - coverage_.taken_at >= kCoverageAwaitsBatch;
+  if (!batches_.open().items.empty() ||
+      (coverage_.is_due && cannot_wait && batches_.unstored() == 0))
+    SendBatch();
+  if (!std::exchange(coverage_.is_due, false) || batches_.unstored() == 0) return;
+  coverage_.taken_at = context_.shard->Now();
+  standby::Coverage coverage = sender_.GetCoverage();
+  coverage.Exclude(std::vector<GroupId>(queues_.skipped.begin(), queues_.skipped.end()));
+  coverage.Exclude(std::vector<GroupId>(queues_.untaken.begin(), queues_.untaken.end()));
+  batches_.AttachCoverage(std::move(coverage));
 }
 
 void FlowGateway::SendBatch() {
-  batch_.now = context_.Now();
+  batches_.open().now = context_.Now();
   if (context_.shard->protocol() >= replication::kProtocolUpgradingMachines) {
     if (is_for_standby()) {
-      batch_.acknowledged = batches_stored_;
+      batches_.open().acknowledged = batches_.stored();
     } else {
-      batch_.clock_correction_us = absl::ToInt64Microseconds(context_.shard->ClockCorrection());
+      batches_.open().clock_correction_us =
+          absl::ToInt64Microseconds(context_.shard->ClockCorrection());
     }
   }
-  batch_.bytes_behind = BytesBehind() - batch_bytes_ - unstored_bytes_;
-  unstored_.push_back({batch_bytes_, urgent_batch_bytes_, unstored_bytes_, context_.shard->Now()});
-  unstored_.back().has_definitions = std::ranges::any_of(batch_.items, [](const auto& item) {
-    return std::holds_alternative<standby::Definitions>(item);
-  });
-  unstored_bytes_ += std::exchange(batch_bytes_, 0);
-  urgent_unstored_bytes_ += std::exchange(urgent_batch_bytes_, 0);
-  reader_.send(std::exchange(batch_, {}));
-}
-
-uint64_t FlowGateway::BytesBehind() const {
-  uint64_t bytes = batch_bytes_ + unstored_bytes_;
-  for (const auto& [queue, unread] : unread_bytes_) bytes += unread;
-  return bytes;
+  batches_.open().bytes_behind = reads_.UnreadBytes();
+  reader_.send(batches_.Close(context_.shard->Now()));
 }
 
 void FlowGateway::OnProgress(const standby::Progress& progress) {
-  std::optional<standby::Coverage> stored;
-  for (; batches_stored_ < progress.batches && !unstored_.empty(); ++batches_stored_) {
-    SentBatch& batch = unstored_.front();
-    window_.OnStored(batch.bytes, batch.bytes_ahead, context_.shard->Now() - batch.at);
-    unstored_bytes_ -= batch.bytes;
-    urgent_unstored_bytes_ -= batch.urgent_bytes;
-    if (batch.coverage) stored = std::move(batch.coverage);
-    unstored_.pop_front();
-  }
+  std::optional<standby::Coverage> stored =
+      batches_.OnStored(progress.batches, context_.shard->Now());
   if (stored && progress.unkept) {
-    coverage_ = *std::move(stored);
-    coverage_.Exclude(*progress.unkept);
+    coverage_.confirmed = *std::move(stored);
+    coverage_.confirmed.Exclude(*progress.unkept);
   }
   if (progress.cut && progress.cut->time <= polled_at_) {
     cut_ = progress.cut;

@@ -1,21 +1,20 @@
 // FlowGateway: sends the flow of the whole cluster to one reader.
 #pragma once
 
-#include <array>
 #include <deque>
 #include <map>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/standby/gateway/piece_reads.h"
+#include "broker/standby/gateway/sent_batches.h"
 #include "broker/standby/site_context.h"
 #include "cluster/catalog/standby/copied_definitions.h"
-#include "standby/send_window.h"
 
 namespace warren::broker {
 
@@ -64,29 +63,39 @@ class FlowGateway {
     std::optional<raft::Index> catalog_head{};      // Set when all answers are here.
     std::optional<cluster::SiteCut> standby_cut{};  // When it began. Only for the flow of copies.
   };
-  struct Reading {
-    GroupId queue;
-    NodeId node;
-    base::MonotonicTime began;
-    standby::Lane lane = standby::Lane::kOrdinary;
-    raft::LogTime polled_at{};  // The last poll that began before it.
-  };
   struct FullQueue {  // Its copy has no room. The times are those of polls.
     raft::LogTime lacked_nothing_at{};
     std::optional<standby::ReadAnswer> held{};
     raft::LogTime held_at{};
   };
-  struct LaneLoad {
-    size_t readings = 0;
-    size_t piece_bytes = 0;  // Of the largest recent piece. Each reading may bring as much.
+  struct FullQueues {
+    std::map<GroupId, FullQueue> queues;
+    size_t held_bytes = 0;  // Of their held answers.
   };
-  struct SentBatch {
-    size_t bytes = 0;
-    size_t urgent_bytes = 0;
-    size_t bytes_ahead = 0;
-    base::MonotonicTime at{};
-    std::optional<standby::Coverage> coverage{};  // Holds when the batch is stored.
-    bool has_definitions = false;
+  struct ReaderDefinitions {
+    // The durable queues that the reader knows, or will know with `steps`; true: it is copied.
+    std::map<std::pair<std::string, std::string>, bool> durable;
+    std::vector<cluster::Step> steps;
+    bool must_describe = true;  // Instead of `steps`, the reader needs all definitions.
+    bool were_sent = false;
+  };
+  struct ReaderQueues {
+    absl::btree_set<GroupId> skipped;  // At the reader's request. Never copied.
+    absl::btree_set<GroupId> copied{};
+    absl::btree_set<GroupId> untaken{};  // A promotion has not been able to take them over yet.
+    absl::btree_set<GroupId> removed{};  // For the next poll.
+    absl::btree_set<GroupId> awaited{};  // Their publishers or confirms depend on the standby.
+  };
+  struct Pace {  // Determines the pause before the next poll, and which rounds are sent.
+    bool has_held_confirms = false;
+    bool has_sent_snapshot = false;  // Since the last poll.
+    int rounds_without_items = 0;    // Since the last item, as far as they were sent.
+    base::MonotonicTime round_sent_at;
+  };
+  struct CoverageState {
+    standby::Coverage confirmed;  // By the standby.
+    base::MonotonicTime taken_at;
+    bool is_due = false;
   };
   struct SwitchoverRequest {  // Waits for a complete cut.
     absl::Duration timeout;
@@ -110,7 +119,6 @@ class FlowGateway {
   }
   bool is_for_standby() const { return which_ == cluster::CopiedQueues::kForStandby; }
   bool is_of_copies() const { return which_ == cluster::CopiedQueues::kCopies; }
-  LaneLoad& LoadOf(standby::Lane lane) { return loads_.at(static_cast<size_t>(lane)); }
 
   // flow_gateway.cc
   void AddChange(const cluster::Change& change);
@@ -127,7 +135,7 @@ class FlowGateway {
   void SendBatch();
   void OnRead(standby::ReadAnswer answer);
   void OnProgress(const standby::Progress& progress);
-  uint64_t BytesBehind() const;
+  uint64_t BytesBehind() const { return batches_.bytes() + reads_.UnreadBytes(); }
 
   // flow_gateway_polls.cc
   void BeginPoll();
@@ -142,7 +150,7 @@ class FlowGateway {
   std::optional<standby::Round> UseStandbyCut(standby::RoundEnd* end);
 
   // flow_gateway_full.cc
-  void HoldRemovals(const Reading& reading, standby::ReadAnswer* answer);
+  void HoldRemovals(const PieceReads::Reading& reading, standby::ReadAnswer* answer);
   void ForgetFull(GroupId queue);
 
   // flow_gateway_switchover.cc
@@ -157,52 +165,27 @@ class FlowGateway {
   const cluster::CopiedQueues which_;
   const bool is_upgraded_;   // The cluster had kProtocolUpgradingMachines when the flow began.
   const bool has_branches_;  // And the reader understands them.
-  const absl::btree_set<GroupId> skipped_;
   standby::Sender sender_;
   standby::HeadTable catalog_heads_;
 
-  // The durable queues that the reader knows, or will know with `steps_`; true: it is copied.
-  std::map<std::pair<std::string, std::string>, bool> durable_;
-  std::vector<cluster::Step> steps_;
-  bool must_describe_ = true;  // Instead of `steps_`, the reader needs all definitions.
-  bool has_sent_definitions_ = false;
-  absl::btree_set<GroupId> copied_;
-  absl::btree_set<GroupId> untaken_;  // A promotion has not been able to take them over yet.
-  absl::btree_set<GroupId> removed_;  // For the next poll.
-  absl::btree_set<GroupId> awaited_;  // Their publishers or confirms depend on the standby.
+  ReaderDefinitions definitions_;
+  ReaderQueues queues_;
 
   std::map<NodeId, PolledNode> nodes_;
   std::optional<Polling> poll_;
   raft::LogTime polled_at_;
   base::MonotonicTime catalog_known_at_;
   base::GrowingTimeout poll_timeout_{std::chrono::seconds(1), std::chrono::seconds(30)};
-  bool has_held_confirms_ = false;
-  bool has_sent_snapshot_ = false;  // Since the last poll.
+  Pace pace_;
 
   uint64_t last_request_ = 0;
-  std::map<uint64_t, Reading> readings_;
-  base::GrowingTimeout read_timeout_{std::chrono::seconds(3)};
-  absl::btree_map<GroupId, uint64_t> unread_bytes_;
-  std::array<LaneLoad, 2> loads_;
-  standby::SendWindow window_;
-  std::map<GroupId, FullQueue> full_;
-  size_t held_bytes_ = 0;
-
-  standby::Batch batch_;
-  size_t batch_bytes_ = 0;
-  size_t urgent_batch_bytes_ = 0;
-  int rounds_without_items_ = 0;  // Since the last item, as far as they were sent.
-  base::MonotonicTime round_sent_at_;
-  uint64_t batches_stored_ = 0;
-  std::deque<SentBatch> unstored_;  // The later batches.
-  size_t unstored_bytes_ = 0;
-  size_t urgent_unstored_bytes_ = 0;
+  PieceReads reads_;
+  FullQueues full_;
+  SentBatches batches_;
   std::optional<standby::Cut> cut_;
 
   const uint64_t id_;
-  bool is_coverage_due_ = false;
-  base::MonotonicTime coverage_taken_at_;
-  standby::Coverage coverage_;  // That the standby has confirmed.
+  CoverageState coverage_;
 
   const uint64_t origin_;  // Of the site, when the flow began.
   const raft::LogTime began_at_;

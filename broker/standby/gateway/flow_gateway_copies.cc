@@ -33,7 +33,8 @@ std::optional<standby::Round> FlowGateway::UseStandbyCut(standby::RoundEnd* end)
   absl::btree_set<GroupId> sources(cut.incomplete.begin(), cut.incomplete.end());
   if (const auto& latest = context_.site().cut)
     sources.insert(latest->incomplete.begin(), latest->incomplete.end());
-  for (auto copy = copied_.begin(); !sources.empty() && copy != copied_.end(); ++copy) {
+  for (auto copy = queues_.copied.begin(); !sources.empty() && copy != queues_.copied.end();
+       ++copy) {
     const auto* const queue = context_.state().FindQueue(*copy);
     if (queue != nullptr && (*queue)->copy_of && sources.contains((*queue)->copy_of->source) &&
         std::ranges::count(end->incomplete, *copy) == 0)

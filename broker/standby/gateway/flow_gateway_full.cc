@@ -88,35 +88,35 @@ class DeadLetterSearch {
 }  // namespace
 
 // Replaces the answer for a full copy by the one that may be sent now, possibly an empty one.
-void FlowGateway::HoldRemovals(const Reading& reading, standby::ReadAnswer* answer) {
-  const auto found = full_.find(reading.queue);
+void FlowGateway::HoldRemovals(const PieceReads::Reading& reading, standby::ReadAnswer* answer) {
+  const auto found = full_.queues.find(reading.queue);
   const auto* const queue = context_.state().FindQueue(reading.queue);
-  if (found == full_.end() || queue == nullptr) return;
+  if (found == full_.queues.end() || queue == nullptr) return;
   FullQueue& full = found->second;
   if (answer->piece && answer->piece->entries.empty()) full.lacked_nothing_at = reading.polled_at;
   if (!full.held && !(*queue)->dead_letter.enabled) return;
   standby::ReadAnswer latest = std::exchange(*answer, {});
   if (!full.held) {
-    if ((!latest.piece && !latest.is_consumed) || held_bytes_ >= kHeldAnswerBytesMax) return;
+    if ((!latest.piece && !latest.is_consumed) || full_.held_bytes >= kHeldAnswerBytesMax) return;
     full.held = std::move(latest);
     full.held_at = polled_at_;
-    held_bytes_ += SizeOfAnswer(full.held);
+    full_.held_bytes += SizeOfAnswer(full.held);
   }
   const auto lacks_messages = [&](const cluster::Queue& target) {
-    const auto other = full_.find(target.group);
-    return IsCopied(target, which_) && coverage_.TimeOf(target.group) <= full.held_at &&
-           (other == full_.end() || other->second.lacked_nothing_at <= full.held_at);
+    const auto other = full_.queues.find(target.group);
+    return IsCopied(target, which_) && coverage_.confirmed.TimeOf(target.group) <= full.held_at &&
+           (other == full_.queues.end() || other->second.lacked_nothing_at <= full.held_at);
   };
   if (DeadLetterSearch(context_.state().FindVhost((*queue)->vhost), lacks_messages)
           .FindsAnyFrom(**queue))
     return;
-  held_bytes_ -= SizeOfAnswer(full.held);
+  full_.held_bytes -= SizeOfAnswer(full.held);
   *answer = *std::exchange(full.held, std::nullopt);
 }
 
 void FlowGateway::ForgetFull(GroupId queue) {
-  const auto found = full_.extract(queue);
-  if (!found.empty()) held_bytes_ -= SizeOfAnswer(found.mapped().held);
+  const auto found = full_.queues.extract(queue);
+  if (!found.empty()) full_.held_bytes -= SizeOfAnswer(found.mapped().held);
 }
 
 }  // namespace warren::broker

@@ -28,15 +28,15 @@ constexpr size_t kUnstoredBatchesMax = 10'000;
 void FlowGateway::BeginPoll() {
   replication::Shard& shard = *context_.shard;
   // A reader that has stopped would otherwise get rounds without end.
-  if (unstored_.size() >= kUnstoredBatchesMax) {
+  if (batches_.unstored() >= kUnstoredBatchesMax) {
     catalog_known_at_ = shard.Now();
     return context_.platform.after(kPauseOfBackup, lifetime_.Guard([this] { BeginPoll(); }));
   }
-  if (is_coverage_due_) Flush();  // Urgent queues are still being read.
+  if (coverage_.is_due) Flush();  // Urgent queues are still being read.
   polled_at_ = std::max(context_.Now(), polled_at_ + 1);
   sender_.BeginPoll(polled_at_);
-  if (!removed_.empty()) SendSourceState(/*is_whole=*/false);
-  for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
+  if (!queues_.removed.empty()) SendSourceState(/*is_whole=*/false);
+  for (const GroupId queue : std::exchange(queues_.removed, {})) sender_.RemoveQueue(queue);
   const bool compares = switchover_ && switchover_->phase == Switchover::Phase::kComparing;
   poll_ = {.request = ++last_request_,
            .time = polled_at_,
@@ -47,7 +47,8 @@ void FlowGateway::BeginPoll() {
                      .wants_digests = compares,
                      .wants_branches = has_branches_};
   if (is_for_standby()) poll.news = {cut_, cut_ ? polled_at_ - cut_->time : 0, BytesBehind()};
-  if (has_coverage()) poll.news->covered = standby::CoverageNews{id_, polled_at_, {}, coverage_};
+  if (has_coverage())
+    poll.news->covered = standby::CoverageNews{id_, polled_at_, {}, coverage_.confirmed};
   poll_->awaited.Insert(shard.self());
   for (const auto& [node, member] : context_.state().members()) {
     if (shard.Trusts(node)) poll_->awaited.Insert(node);
@@ -57,7 +58,7 @@ void FlowGateway::BeginPoll() {
     if (has_coverage()) poll.news->covered->marks = std::exchange(nodes_[node].new_marks, {});
     context_.source->Ask(node, poll);
   }
-  has_held_confirms_ = false;
+  pace_.has_held_confirms = false;
   WatchPoll(poll_->request);
 }
 
@@ -109,7 +110,7 @@ void FlowGateway::OnReport(NodeId from, standby::PollAnswer answer) {
     }
   }
   if (holds_confirms && is_for_standby()) {
-    has_held_confirms_ = true;
+    pace_.has_held_confirms = true;
     node.new_marks = marks;
     if (node.marks.size() >= kMarksMax) node.marks.pop_back();
     node.marks.emplace_back(poll_->time, std::move(marks));
@@ -139,36 +140,37 @@ void FlowGateway::CheckPoll() {
 // The standby compares all its definitions after each change that it gets, which takes long in a
 // large catalog. While it is behind, longer pauses put more changes into fewer items.
 absl::Duration FlowGateway::PauseAfterDefinitions() const {
-  const auto oldest = std::ranges::find(unstored_, true, &SentBatch::has_definitions);
-  if (oldest == unstored_.end()) return absl::ZeroDuration();
+  const std::optional<base::MonotonicTime> since = batches_.DefinitionsWaitSince();
+  if (!since) return absl::ZeroDuration();
   size_t objects = 0;
   for (const auto& [name, vhost] : context_.state().vhosts())
     objects += vhost.queues.size() + vhost.exchanges.size() + vhost.bindings.size();
   // Then the link or a disk is the cause, and a pause would only delay confirms.
   if (objects < kLargeCatalogObjects) return absl::ZeroDuration();
-  return std::min((context_.shard->Now() - oldest->at) / kDefinitionsUnderWay, kPauseMax);
+  return std::min((context_.shard->Now() - *since) / kDefinitionsUnderWay, kPauseMax);
 }
 
 void FlowGateway::EndPoll(bool knows_catalog) {
   const Polling poll = *std::exchange(poll_, {});
   // A description does not tell of queues that were deleted after the nodes had answered.
-  if (!knows_catalog || must_describe_) sender_.CancelPoll();
+  if (!knows_catalog || definitions_.must_describe) sender_.CancelPoll();
   if (knows_catalog) catalog_known_at_ = context_.shard->Now();
-  const absl::Duration pause_min = steps_.empty() ? absl::ZeroDuration() : PauseAfterDefinitions();
-  if (knows_catalog || has_sent_definitions_) SendDefinitions();
+  const absl::Duration pause_min =
+      definitions_.steps.empty() ? absl::ZeroDuration() : PauseAfterDefinitions();
+  if (knows_catalog || definitions_.were_sent) SendDefinitions();
   sender_.EndPoll(poll.reports);
   if (sender_.targets_time() == poll.time) standby_cut_ = poll.standby_cut;
   if (switchover_) AdvanceSwitchover(poll);
   // Each unstored batch may keep a coverage.
-  is_coverage_due_ = has_coverage() && has_sent_definitions_ &&
-                     ((has_held_confirms_ && unstored_.size() < kMarksMax) ||
-                      context_.shard->Now() - coverage_taken_at_ >= kCoverageEvery);
+  coverage_.is_due = has_coverage() && definitions_.were_sent &&
+                     ((pace_.has_held_confirms && batches_.unstored() < kMarksMax) ||
+                      context_.shard->Now() - coverage_.taken_at >= kCoverageEvery);
   Pump();
-  absl::Duration pause = rounds_without_items_ < 2 ? kPauseWhileBusy : kPauseWhileIdle;
-  if (has_held_confirms_ || switchover_) pause = kPauseWhileAwaited;
+  absl::Duration pause = pace_.rounds_without_items < 2 ? kPauseWhileBusy : kPauseWhileIdle;
+  if (pace_.has_held_confirms || switchover_) pause = kPauseWhileAwaited;
   if (is_for_standby()) pause = std::max(pause, pause_min);
   // A fast queue must not outrun its recent entries in each pause, or no round would be safe.
-  const bool hurries = std::exchange(has_sent_snapshot_, false);
+  const bool hurries = std::exchange(pace_.has_sent_snapshot, false);
   context_.platform.after(is_for_standby() || hurries ? pause : kPauseOfBackup,
                           lifetime_.Guard([this] { BeginPoll(); }));
 }

@@ -90,7 +90,7 @@ void FlowGateway::CountSafeRound(const standby::RoundEnd& end) {
     return;
   if (++work.safe_rounds == 2) work.final_cut = end.time;
   if (work.safe_rounds > 1) return;
-  for (const GroupId queue : copied_) work.sent[queue] = sender_.SentThrough(queue);
+  for (const GroupId queue : queues_.copied) work.sent[queue] = sender_.SentThrough(queue);
 }
 
 void FlowGateway::OnReady() {
