@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/text/text.h"
 #include "broker/access/user_names.h"
-#include "broker/clients/room_for_lists.h"
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/ports/stream_handle.h"
@@ -56,16 +56,8 @@ ClientChannel::ClientChannel(ClientContext* client, uint16_t number)
       platform_(client->platform()),
       number_(number),
       counters_(client->counters()),
-      access_(&platform_, client->principal(), client->vhost()),
-      declarer_(client, &access_),
-      publisher_({.platform = &platform_,
-                  .client = client,
-                  .channel = number,
-                  .access = &access_,
-                  .counters = &counters_,
-                  .route_steps = client->route_steps(),
-                  .quota = client->quota()},
-                 this),
+      access_(client, number, this),
+      publisher_(access_.SenderFor(&counters_), this),
       subscriber_(this, &counters_),
       transactions_(&platform_, &publisher_, &subscriber_) {}
 
@@ -73,18 +65,14 @@ ClientChannel::~ClientChannel() {
   if (watches_exchanges_) platform_.exchange_watchers->Remove(this);
 }
 
-void ClientChannel::ReportError(const amqp::ReplyError& error) const {
-  platform_.registry->OnChannelError(client_, number_, error);
-}
-
 // ---- Starting consumers -------------------------------------------------------------------------
 
 void ClientChannel::Consume(std::string queue, Consumer::Options options, ResultFn<Changed> done) {
   if (queue == kReplyQueue) return ConsumeReplies(options, std::move(done));
   const auto wanted = std::make_shared<Consumer::Options>(std::move(options));
-  access_.WhenDecided(
+  access_.cache().WhenDecided(
       [this, name = std::move(queue), wanted](const Topology& topology) {
-        DirectoryResult<QueuePointer> found = declarer_.CheckRead(topology, name);
+        DirectoryResult<QueuePointer> found = declarer().CheckRead(topology, name);
         if (const QueuePointer* const source = std::get_if<QueuePointer>(&found)) {
           if (Refusal refusal = CheckConsumer(topology, **source, wanted.get())) found = *refusal;
         }
@@ -93,19 +81,13 @@ void ClientChannel::Consume(std::string queue, Consumer::Options options, Result
       [this, wanted, done = std::move(done)](DirectoryResult<QueuePointer> found) mutable {
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
           return done(std::move(*error));
-        const uint64_t bytes = WithRoomForLists(
-            client_,
-            ClientContext::MemoryOfConsumer(
-                wanted->arguments.bytes().size(),
-                wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size()));
-        if (Refusal refusal = client_.AdmitMemory(bytes, ReplyCode::kPreconditionFailed))
-          return done(*std::move(refusal));
-        const VhostQuota* const quota = client_.quota().get();
-        if (wanted->link && wanted->selection && quota && !quota->HasRoomForStreamName()) {
-          return done(
-              amqp::Refuse(ReplyCode::kPreconditionFailed, quota->WhyStopped(Quota::kMemoryBytes)));
-        }
-        wanted->memory = std::make_shared<QuotaCharge>(ChargeMemory(client_.quota(), bytes));
+        DirectoryResult<QuotaCharge> memory = access_.AdmitConsumer(
+            {.argument_bytes = wanted->arguments.bytes().size(),
+             .filters = wanted->selection == nullptr ? 0 : wanted->selection->filter_values.size(),
+             .stores_offset = wanted->link && wanted->selection});
+        if (auto* const error = std::get_if<amqp::ReplyError>(&memory))
+          return done(std::move(*error));
+        wanted->memory = std::make_shared<QuotaCharge>(std::get<QuotaCharge>(std::move(memory)));
         if (wanted->exchange && !std::exchange(watches_exchanges_, true)) {
           platform_.exchange_watchers->Add(this);
         }
@@ -166,7 +148,7 @@ Refusal ClientChannel::ReadLinkArguments(const Topology& topology, const amqp::T
   const amqp::Value* const exchange = arguments.Find(kLinkExchangeArgument);
   if (exchange == nullptr) return std::nullopt;
   options->exchange = *exchange->AsString();
-  return access_.CheckAny(topology, AccessCache::Kind::kExchange, *options->exchange);
+  return access_.cache().CheckAny(topology, AccessCache::Kind::kExchange, *options->exchange);
 }
 
 Refusal ClientChannel::CheckTag(const std::string& tag) const {
@@ -193,8 +175,7 @@ void ClientChannel::OnStarted(const Consumer& consumer) {
   ++counters_.consumers_begun;
   platform_.registry->OnConsumerStarted(client_, number_, consumer);
   std::exchange(consumer_changed_, nullptr)(Changed());
-  // The permission may have been revoked while the queue added the consumer.
-  if (std::exchange(has_missed_check_, false)) CheckConsumersLater();
+  access_.OnOpened();
 }
 
 // ---- Ending consumers ---------------------------------------------------------------------------
@@ -242,37 +223,26 @@ void ClientChannel::OnEnded(const Consumer& consumer, ConsumerEnd why) {
   if (consumer.started()) return OnCancelledByBroker(consumer.tag(), why);
   ResultFn<Changed> done = std::exchange(consumer_changed_, nullptr);
   if (why == ConsumerEnd::kRefusedExclusive) return done(InExclusiveUse(queue));
-  done(why == ConsumerEnd::kNoLeader ? Leaderless(queue) : declarer_.WhyGone(queue));
+  done(why == ConsumerEnd::kNoLeader ? Leaderless(queue) : declarer().WhyGone(queue));
 }
 
-void ClientChannel::CheckConsumersLater() {
-  if (std::exchange(checks_consumers_later_, true)) return;
-  auto check = Guard([this] {
-    checks_consumers_later_ = false;
-    CheckConsumers();
-  });
-  if (!access_.IsPending()) return platform_.post(std::move(check));
-  access_.WhenAnswered([this, check]() mutable { platform_.post(std::move(check)); });
+std::vector<QueueUse> ClientChannel::ListUses() const {
+  std::vector<QueueUse> uses;
+  for (const auto& [tag, consumer] : subscriber_.consumers()) {
+    uses.push_back({.queue = consumer->handle()->queue().get(), .kind = QueueUse::Kind::kReading});
+  }
+  return uses;
 }
 
-void ClientChannel::CheckConsumers() {
-  has_missed_check_ = consumer_changed_ != nullptr || access_.IsPending();
-  if (subscriber_.consumers().empty()) return;
-  // Answers that are on their way may be older than the change.
-  if (access_.IsPending()) return CheckConsumersLater();
-  access_.WhenDecided(
-      [this](const Topology& topology) {
-        std::vector<Consumer*> refused;
-        for (const auto& [tag, consumer] : subscriber_.consumers()) {
-          const bool may_read = access_.Allows(topology, Right::kRead, AccessCache::Kind::kQueue,
-                                               consumer->handle()->queue()->name);
-          if (consumer->started() && !may_read) refused.push_back(consumer.get());
-        }
-        return refused;
-      },
-      [this](const std::vector<Consumer*>& refused) {
-        for (Consumer* const consumer : refused) subscriber_.Revoke(*consumer);
-      });
+void ClientChannel::OnRevoked(const std::vector<QueueUse>& uses) {
+  absl::flat_hash_set<const cluster::Queue*> queues;
+  for (const QueueUse& use : uses) queues.insert(use.queue);
+  std::vector<Consumer*> revoked;
+  for (const auto& [tag, consumer] : subscriber_.consumers()) {
+    if (consumer->started() && queues.contains(consumer->handle()->queue().get()))
+      revoked.push_back(consumer.get());
+  }
+  for (Consumer* const consumer : revoked) subscriber_.Revoke(*consumer);
 }
 
 // ---- Deliveries ---------------------------------------------------------------------------------
@@ -334,9 +304,9 @@ void ClientChannel::Get(std::string queue, bool no_ack, ResultFn<Fetched> done) 
   if (IsReplyQueue(queue)) {
     return done(Refuse(ReplyCode::kNotImplemented, "basic.get on a direct reply-to queue"));
   }
-  access_.WhenDecided(
+  access_.cache().WhenDecided(
       [this, name = std::move(queue)](const Topology& topology) {
-        return declarer_.CheckRead(topology, name);
+        return declarer().CheckRead(topology, name);
       },
       [this, no_ack, done = std::move(done)](DirectoryResult<QueuePointer> found) mutable {
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
@@ -370,7 +340,7 @@ void ClientChannel::OnGot(QueueHandle& handle, const replication::DeliveredMessa
   const QueuePointer queue = handle.queue();
   ResultFn<Fetched> done = std::exchange(fetched_, nullptr);
   if (message == nullptr) {
-    if (gone) return done(declarer_.WhyGone(*queue));
+    if (gone) return done(declarer().WhyGone(*queue));
     ++counters_.get_empty;
     return done(Fetched{.queue = queue.get()});
   }

@@ -12,8 +12,8 @@
 
 #include "base/duration_sampler.h"
 #include "broker/clients/client_context.h"
-#include "broker/clients/declarer.h"
 #include "broker/clients/exchange_watchers.h"
+#include "broker/clients/queue_access.h"
 #include "broker/clients/transactions.h"
 #include "broker/consuming/subscriber.h"
 #include "broker/publishing/publisher.h"
@@ -43,8 +43,8 @@ inline bool HasDeliveryCounts(const cluster::Queue& queue,
 }
 void AddDeliveryCounts(const replication::DeliveredMessage& message, amqp::Properties* properties);
 
-// The base class of a protocol's channel or session. It has a Declarer, a Publisher and a
-// Subscriber with the client's permissions, and the rules for consumers. The subclass decodes
+// The base class of a protocol's channel or session. It has a QueueAccess, one Publisher, a
+// Subscriber, and the rules for consumers. The subclass decodes
 // requests and encodes the results.
 //
 // The subclass must not start a request before the previous one has called `done`, except Settle().
@@ -53,6 +53,7 @@ void AddDeliveryCounts(const replication::DeliveredMessage& message, amqp::Prope
 //
 // Thread safety: its shard only.
 class ClientChannel : public Publisher::Listener,
+                      private QueueAccess::Listener,
                       private Subscriber::Listener,
                       private QueueGetter {
  public:
@@ -63,7 +64,7 @@ class ClientChannel : public Publisher::Listener,
   ClientChannel& operator=(const ClientChannel&) = delete;
 
   uint16_t number() const { return number_; }
-  Declarer& declarer() { return declarer_; }
+  Declarer& declarer() { return access_.declarer(); }
   Publisher& publisher() { return publisher_; }
   Transactions& transactions() { return transactions_; }
 
@@ -106,7 +107,9 @@ class ClientChannel : public Publisher::Listener,
   bool Consumes() const {
     return !subscriber_.consumers().empty() || subscriber_.unacknowledged() > 0;
   }
-  void CheckConsumers();  // Ends the consumers that may no longer read their queues.
+  void CheckUses() {
+    access_.CheckUses();
+  }  // Ends the consumers that may no longer read their queues.
   void OnExchangeDeleted(const cluster::Exchange& exchange);  // See kLinkExchangeArgument.
   void OnBindingsRemoved(const RemovedBindings& removed);
   // Cancels a running consumer, and requeues its messages. Returns false if there is none.
@@ -140,7 +143,7 @@ class ClientChannel : public Publisher::Listener,
   auto Guard(Fn fn) {
     return lifetime_.Guard(std::move(fn));
   }
-  void ReportError(const amqp::ReplyError& error) const;  // To the log.
+  void ReportError(const amqp::ReplyError& error) const { access_.Report(error); }  // To the log.
 
  private:
   // Adds the counters to those of the shard when the parts that count have been destroyed.
@@ -160,12 +163,14 @@ class ClientChannel : public Publisher::Listener,
   void ConsumeReplies(const Consumer::Options& options, ResultFn<Changed> done);
   void BeginCancel(Consumer& consumer);
   void OnCancelled(const Consumer& consumer);
-  void CheckConsumersLater();
   void ReportGone(const Consumer& consumer);
   bool IsTraced();
   void Trace(const cluster::Queue& queue, const replication::DeliveredMessage& message) const;
 
-  // Publisher::Listener, Subscriber::Listener, QueueGetter
+  // QueueAccess::Listener, Publisher::Listener, Subscriber::Listener, QueueGetter
+  std::vector<QueueUse> ListUses() const final;
+  void OnRevoked(const std::vector<QueueUse>& uses) final;
+  bool IsOpening() const final { return consumer_changed_ != nullptr; }
   void BeforePublishing() final;
   void AwaitQuota(const QuotaWait& wait) final {
     client_.AwaitQuota(wait, lifetime_.Guard([this] { publisher_.RetryQuota(); }));
@@ -192,8 +197,7 @@ class ClientChannel : public Publisher::Listener,
   const ClientPlatform& platform_;
   const uint16_t number_;
   OwnCounters counters_;
-  AccessCache access_;
-  Declarer declarer_;
+  QueueAccess access_;
   Publisher publisher_;
   Subscriber subscriber_;
   Transactions transactions_;
@@ -207,8 +211,6 @@ class ClientChannel : public Publisher::Listener,
   uint32_t deletions_ = 0;              // Cancelled consumers whose queue may be deleted.
   bool get_no_ack_ = false;
   bool watches_exchanges_ = false;  // The channel is in ExchangeWatchers.
-  bool checks_consumers_later_ = false;
-  bool has_missed_check_ = false;  // Permissions have changed while a consumer was starting.
   bool is_traced_ = false;
   uint64_t traced_version_ = 0;  // The version of the topology for is_traced_.
   Lifetime lifetime_;

@@ -360,7 +360,7 @@ void ClientContext::OnPermissionsChanged() {
   if (topology.FindVhost(vhost_) == nullptr) {
     return Disconnect(absl::StrCat("vhost '", vhost_, "' is deleted"));
   }
-  for (const auto& [number, channel] : channels_) channel->CheckConsumers();
+  for (const auto& [number, channel] : channels_) channel->CheckUses();
   CheckPermissions();
 }
 

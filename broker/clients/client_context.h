@@ -96,7 +96,6 @@ class ClientContext : public Client {
   virtual bool Consumes() const;  // It has consumers or unacknowledged messages.
   // Returns an error with this code unless the vhost may use these further bytes.
   Refusal AdmitMemory(uint64_t bytes, amqp::ReplyCode code) const;
-  static uint64_t MemoryOfConsumer(uint64_t argument_bytes, uint64_t filters);
   // For a publisher: calls `retry` later. If the wait is long, the client is told that it is
   // blocked. Unlike an alarm, this does not pause the client.
   void AwaitQuota(const QuotaWait& wait, base::Callback<void()> retry);

@@ -34,13 +34,6 @@ Refusal ClientContext::AdmitMemory(uint64_t bytes, amqp::ReplyCode code) const {
   return amqp::Refuse(code, quota_->WhyStopped(Quota::kMemoryBytes));
 }
 
-// The node keeps the arguments as they were sent and decoded, and sends filters with each read.
-uint64_t ClientContext::MemoryOfConsumer(uint64_t argument_bytes, uint64_t filters) {
-  constexpr uint64_t kConsumerBytes = 1024;
-  constexpr uint64_t kCopies = 5;
-  return kConsumerBytes + kCopies * (argument_bytes + filters * sizeof(std::string));
-}
-
 uint64_t ClientContext::MemoryOfConnection() const {
   constexpr uint64_t kPlainBytes = 3 << 10;
   constexpr uint64_t kTlsBytes = 32 << 10;

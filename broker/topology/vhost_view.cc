@@ -117,10 +117,14 @@ ExchangeView* VhostView::EditSource(const cluster::Binding& binding) {
   return &exchanges_.Edit(*slot).Edit();
 }
 
+const QueuePointer* VhostView::FindStream(std::string_view name) const {
+  const QueuePointer* const queue = FindQueue(name);
+  return queue != nullptr && (*queue)->traits().is_stream ? queue : nullptr;
+}
+
 bool VhostView::IsToStream(const cluster::Binding& binding) const {
-  if (binding.kind != cluster::DestinationKind::kQueue) return false;
-  const QueuePointer* const queue = FindQueue(binding.destination);
-  return queue != nullptr && (*queue)->traits().is_stream;
+  return binding.kind == cluster::DestinationKind::kQueue &&
+         FindStream(binding.destination) != nullptr;
 }
 
 void VhostView::Apply(const cluster::BindingAdded& change) {

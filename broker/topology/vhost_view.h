@@ -59,6 +59,7 @@ class VhostView {
 
   // Return null for unknown names. Results are valid while the topology exists.
   const QueuePointer* FindQueue(std::string_view name) const;
+  const QueuePointer* FindStream(std::string_view name) const;    // Not a queue of another type.
   const ExchangeView* FindExchange(std::string_view name) const;  // "" is the default exchange.
   // A parameter of an extension; see cluster::Parameter.
   const cluster::Parameter* FindParameter(std::string_view component, std::string_view name) const;

@@ -198,7 +198,7 @@ void Connection::OnStreamsDeleted() {
 bool Connection::Consumes() const { return session_ != nullptr && session_->HasSubscriptions(); }
 
 void Connection::CheckPermissions() {
-  if (session_ != nullptr) session_->CheckPermissions();
+  if (session_ != nullptr) session_->access().CheckUses();
 }
 
 // ---- Closing ------------------------------------------------------------------------------------

@@ -26,12 +26,6 @@ enum class Execution : uint8_t {
   kMalformed,
 };
 
-// A publisher or a subscription.
-struct StreamUse {
-  const cluster::Queue* stream = nullptr;
-  Right right = Right::kRead;
-};
-
 // Finds frames, and handles the handshake, new secrets, heartbeats and closing. After Open, its
 // Session executes all other frames in their order. While a frame waits, the connection is not
 // read.

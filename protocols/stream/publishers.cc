@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "broker/clients/room_for_lists.h"
 #include "protocols/refused_messages.h"
 #include "protocols/stream/session.h"
 #include "protocols/stream/user_id_check.h"
@@ -17,21 +16,15 @@ void RecordErrors(const ClientContext& client, uint64_t entries, Code code) {
                 "stream protocol, error code " + std::to_string(static_cast<int>(code)));
 }
 
-constexpr uint64_t kPublisherBytes = 512;  // Here, and for its name in a stream.
-
 }  // namespace
 
-class Publishers::Publisher final : public QueuePublisher {
+class Publishers::Publisher final : public StreamWriter {
  public:
-  Publisher(Publishers* owner, std::shared_ptr<QueueHandle> opened, std::string_view name)
-      : handle(std::move(opened)), stream(*handle->AsStream()), reference(name), owner_(*owner) {}
-  ~Publisher() override { handle->Forget(this); }
-  Publisher(const Publisher&) = delete;
-  Publisher& operator=(const Publisher&) = delete;
+  Publisher(Publishers* owner, Options options)
+      : StreamWriter(&owner->connection_, std::move(options)), owner_(*owner) {}
 
-  uint64_t unconfirmed() const { return published - confirmed - errored; }
   void Record(const Run& run) {
-    (run.code == Code::kOk ? confirmed : errored) += run.count;
+    CountOutcomes(run.count, /*is_confirmed=*/run.code == Code::kOk);
     outcomes.push_back(run);
     owner_.OnOutcomes(run.count);
   }
@@ -45,31 +38,23 @@ class Publishers::Publisher final : public QueuePublisher {
       // With an unknown outcome, the stream may have them.
       if (kind == replication::PublishOutcome::Kind::kRefused)
         RecordErrors(owner_.connection_, last - first + 1, code);
-      owner_.session_.EndStreamLater(handle->queue()->name);
+      owner_.session_.EndStreamLater(stream().name);
     }
     Record({.first = stream::PublishingId(first.value()), .count = last - first + 1, .code = code});
   }
-  void OnRoom(QueueHandle& /*handle*/) override { owner_.connection_.RetryLater(); }
 
-  const std::shared_ptr<QueueHandle> handle;
-  StreamHandle& stream;
-  const std::string reference;
   std::vector<Run> outcomes;              // Not sent yet.
   std::optional<CorrelationId> deletion;  // Of a DeletePublisher that waits.
   bool is_refused = false;                // By a quota, and for good.
-  uint64_t published = 0;
-  uint64_t confirmed = 0;
-  uint64_t errored = 0;
-  QuotaCharge memory;
 
  private:
   Publishers& owner_;
 };
 
 Publishers::Publishers(Connection* connection, Session* session)
-    : connection_(*connection), session_(*session), counters_(*connection->counters()) {}
+    : connection_(*connection), session_(*session) {}
 
-Publishers::~Publishers() { counters_.publishers_ended += publishers_.size(); }
+Publishers::~Publishers() = default;
 
 // ---- Declaring and deleting ---------------------------------------------------------------------
 
@@ -77,20 +62,21 @@ Code Publishers::Declare(const DeclarePublisher& request, std::shared_ptr<QueueH
   for (auto at = publishers_.begin(); at != publishers_.end();) {
     const Publisher& other = *at->second;
     const bool conflicts = at->first == request.publisher_id ||
-                           (!other.reference.empty() && other.reference == request.reference &&
-                            other.handle == handle);
+                           (!other.reference().empty() && other.reference() == request.reference &&
+                            other.handle() == handle);
     if (conflicts && !other.deletion) return Code::kPreconditionFailed;
     at = conflicts ? Remove(at) : std::next(at);
   }
-  const uint64_t bytes = WithRoomForLists(connection_, kPublisherBytes);
-  if (const Refusal why = connection_.AdmitMemory(bytes, amqp::ReplyCode::kPreconditionFailed)) {
-    connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
+  DirectoryResult<QuotaCharge> memory = session_.access().AdmitStreamWriter();
+  if (const auto* const why = std::get_if<amqp::ReplyError>(&memory)) {
+    session_.access().Report(*why);
     return Code::kPreconditionFailed;
   }
-  auto added = std::make_unique<Publisher>(this, std::move(handle), request.reference);
-  added->memory = ChargeMemory(connection_.quota(), bytes);
-  publishers_.emplace(request.publisher_id, std::move(added));
-  ++counters_.publishers_begun;
+  StreamWriter::Options options{.handle = std::move(handle),
+                                .memory = std::get<QuotaCharge>(std::move(memory)),
+                                .reference = request.reference,
+                                .wake = [connection = &connection_] { connection->RetryLater(); }};
+  publishers_.emplace(request.publisher_id, std::make_unique<Publisher>(this, std::move(options)));
   return Code::kOk;
 }
 
@@ -110,14 +96,13 @@ Publishers::Map::iterator Publishers::Remove(Map::iterator at) {
   if (publisher.deletion) connection_.Send(DeletePublisherResponse{*publisher.deletion, Code::kOk});
   OnOutcomes(publisher.unconfirmed());
   connection_.RetryLater();  // A frame may be waiting for this publisher's room.
-  ++counters_.publishers_ended;
   return publishers_.erase(at);
 }
 
 bool Publishers::EndAllOf(std::string_view stream) {
   const size_t before = publishers_.size();
   for (auto at = publishers_.begin(); at != publishers_.end();) {
-    at = at->second->handle->queue()->name == stream ? Remove(at) : std::next(at);
+    at = at->second->stream().name == stream ? Remove(at) : std::next(at);
   }
   return publishers_.size() != before;
 }
@@ -149,19 +134,12 @@ Execution Publishers::Publish(const Frame& frame) {
   if (frame.fields.empty()) return Execution::kMalformed;
   const auto id = static_cast<PublisherId>(frame.fields.front());
   const auto found = publishers_.find(id);
-  const VhostQuota* const quota = connection_.quota().get();
-  Execution result = Execution::kMustWait;
-  if (found == publishers_.end() || found->second->deletion) {
-    result = RefuseAll(frame, Code::kPublisherDoesNotExist);
-  } else if (found->second->is_refused) {
-    result = RefuseAll(frame, Code::kPreconditionFailed);
-  } else if (HasRoom(*found->second)) {
-    result = quota != nullptr && quota->limits_publishers()
-                 ? AppendWithinQuota(frame, *found->second)
-                 : Append(frame, *found->second);
-  }
-  if (result != Execution::kMustWait) turn_ = {};
-  return result;
+  if (found == publishers_.end() || found->second->deletion)
+    return RefuseAll(frame, Code::kPublisherDoesNotExist);
+  Publisher& publisher = *found->second;
+  if (publisher.is_refused) return RefuseAll(frame, Code::kPreconditionFailed);
+  if (!HasRoom(publisher)) return Execution::kMustWait;
+  return publisher.IsLimited() ? AppendWithinQuota(frame, publisher) : Append(frame, publisher);
 }
 
 Execution Publishers::RefuseAll(const Frame& frame, Code code) {
@@ -171,86 +149,42 @@ Execution Publishers::RefuseAll(const Frame& frame, Code code) {
   });
   if (!is_valid) return Execution::kMalformed;
   RecordErrors(connection_, refused.size(), code);
+  connection_.counters()->refused += refused.size();  // No writer has seen them.
   Report(static_cast<PublisherId>(frame.fields.front()), refused);
   connection_.Dirty();
   return Execution::kDone;
 }
 
-// The credits of subscriptions arrive behind the frame, so it must not wait without end then.
 Execution Publishers::AppendWithinQuota(const Frame& frame, Publisher& publisher) {
   uint64_t messages = 0;
   if (!ReadEntries(frame, [&](const auto& each) { messages += each.entry.records(); }))
     return Execution::kMalformed;
-  VhostQuota& quota = *connection_.quota();
-  const uint64_t bytes = frame.fields.size();
-  QuotaCharge reserved;
-  QuotaWait wait = quota.Await(MessageDemand(messages, bytes), &turn_);
-  if (!wait && publisher.published == 0 && !publisher.reference.empty()) {
-    QuotaCharge name;  // The stream's memory is measured soon.
-    wait = quota.Reserve({.in_memory = kPublisherBytes}, Overdraft::kConsumer, &name);
-  }
-  if (!wait) wait = quota.Reserve({.bytes = bytes}, Overdraft::kNone, &reserved);
-  const cluster::Queue& stream = *publisher.handle->queue();
-  if (!wait) {
-    const Execution result = Append(frame, publisher);
-    connection_.platform().keep_until_measured(stream.group, std::move(reserved));
-    return result;
-  }
-  if (wait.is_endless() && connection_.Consumes()) {
-    connection_.NoteAtQuota(wait);
-    publisher.is_refused = !publisher.reference.empty();
-    if (publisher.is_refused) session_.EndStreamLater(stream.name);
-    return RefuseAll(frame, Code::kPreconditionFailed);
-  }
-  if (!std::exchange(awaits_quota_, true)) {
-    connection_.AwaitQuota(wait, lifetime_.Guard([this] {
-      awaits_quota_ = false;
-      connection_.RetryLater();
-    }));
-  }
-  return Execution::kMustWait;
+  const StreamWriter::Admission admission = publisher.Admit(messages, frame.fields.size());
+  if (admission == StreamWriter::Admission::kAdmitted) return Append(frame, publisher);
+  if (admission == StreamWriter::Admission::kMustWait) return Execution::kMustWait;
+  publisher.is_refused = !publisher.reference().empty();
+  if (publisher.is_refused) session_.EndStreamLater(publisher.stream().name);
+  return RefuseAll(frame, Code::kPreconditionFailed);
 }
 
 bool Publishers::HasRoom(Publisher& publisher) {
-  if (connection_.awaits_standby()) return false;
-  const QueuePointer& queue = publisher.handle->queue();
-  if (ExceedsStandbyLag(connection_.platform(), *queue) && connection_.IsHeldBack(*queue)) {
-    connection_.AwaitStandby({queue}, [connection = &connection_] { connection->RetryLater(); });
-    return false;
-  }
+  if (connection_.awaits_standby() || !publisher.HasRoom()) return false;
   if (unconfirmed_ >= connection_.stream_config().unconfirmed_max) is_throttled_ = true;
-  return !is_throttled_ && publisher.stream.HasRoomFor(&publisher);
+  return !is_throttled_;
 }
 
 // Like RabbitMQ, refuses an invalid entry together with the rest of its frame.
 Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
-  const uint64_t bytes_max = connection_.config().message_bytes_max;
-  uint64_t accepted = 0;
-  uint64_t bytes = 0;
   std::vector<Run> refused;
   UserIdCheck user_ids(&connection_);
   const bool is_valid = ReadEntries(frame, [&](StreamHandle::NewEntry& entry) {
-    const size_t size = entry.entry.data.size();
-    if (!refused.empty() || size > bytes_max ||
-        (entry.entry.sub_batch && !stream::IsAcceptable(entry.entry)) ||
-        !user_ids.Allows(entry.entry)) {
-      return refused.push_back({.first = entry.id, .count = 1, .code = Code::kPreconditionFailed});
-    }
-    entry.reference = publisher.reference;
-    publisher.stream.Append(&publisher, PublishTicket(entry.id.value()), entry);
-    ++accepted;
-    bytes += size;
-    CountSize(&counters_, size);
+    if (refused.empty() && publisher.Accepts(entry.entry) && user_ids.Allows(entry.entry))
+      return publisher.Append(entry);
+    refused.push_back({.first = entry.id, .count = 1, .code = Code::kPreconditionFailed});
   });
-  if (const Refusal& why = user_ids.refusal()) {  // The client only gets a code.
-    connection_.platform().registry->OnChannelError(connection_, 0, *why);
-  }
-  publisher.published += accepted + refused.size();
-  unconfirmed_ += accepted + refused.size();
-  counters_.published += accepted;
-  counters_.published_confirm += accepted;
-  counters_.routed += accepted;
-  counters_.published_bytes += bytes;
+  if (user_ids.refusal())
+    session_.access().Report(*user_ids.refusal());  // The client only gets a code.
+  unconfirmed_ += publisher.EndRun(refused.size());
   if (!refused.empty()) RecordErrors(connection_, refused.size(), refused.front().code);
   for (const Run& run : refused) publisher.Record(run);
   return is_valid ? Execution::kDone : Execution::kMalformed;
@@ -291,7 +225,6 @@ void Publishers::Report(PublisherId id, const std::vector<Run>& runs) {
     };
     uint64_t left = 0;
     for (const Run& run : runs) left += is_wanted(run) ? run.count : 0;
-    (confirms ? counters_.confirmed : counters_.refused) += left;
     uint64_t room = 0;  // In the current frame.
     char* out = nullptr;
     const auto put = [&](const Run& run, uint64_t i) {
@@ -318,20 +251,20 @@ void Publishers::Report(PublisherId id, const std::vector<Run>& runs) {
 
 // ---- For the session ----------------------------------------------------------------------------
 
-void Publishers::AddUsedStreams(std::vector<StreamUse>* uses) const {
+void Publishers::AddUsedStreams(std::vector<QueueUse>* uses) const {
   for (const auto& [id, publisher] : publishers_) {
-    uses->push_back({.stream = publisher->handle->queue().get(), .right = Right::kWrite});
+    uses->push_back({.queue = &publisher->stream(), .kind = QueueUse::Kind::kWriting});
   }
 }
 
 void Publishers::AddTo(std::vector<StreamPublisherRow>* rows) const {
   for (const auto& [id, publisher] : publishers_) {
     rows->push_back({.id = static_cast<uint8_t>(id),
-                     .stream = publisher->handle->queue()->name,
-                     .reference = publisher->reference,
-                     .published = publisher->published,
-                     .confirmed = publisher->confirmed,
-                     .errored = publisher->errored});
+                     .stream = publisher->stream().name,
+                     .reference = publisher->reference(),
+                     .published = publisher->published(),
+                     .confirmed = publisher->confirmed(),
+                     .errored = publisher->errored()});
   }
 }
 

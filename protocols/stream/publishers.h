@@ -9,17 +9,15 @@
 
 #include "absl/container/btree_map.h"
 
-#include "broker/limits/vhost_quota.h"
-#include "broker/ports/lifetime.h"
-#include "broker/ports/stream_handle.h"
+#include "broker/clients/stream_writer.h"
 #include "protocols/stream/connection.h"
 
 namespace warren::broker::stream_protocol {
 
 class Session;
 
-// Appends entries to streams, and reports their outcomes. The publishing id of an entry is its
-// ticket, so an unconfirmed entry needs no memory here.
+// Passes entries to their StreamWriters, and reports the outcomes. The publishing id of an entry is
+// its ticket, so an unconfirmed entry needs no memory here.
 //
 // If a stream fails to store an entry, its publisher must end. Otherwise a later id could be
 // stored, and the client's retry would be confirmed as a duplicate.
@@ -37,7 +35,7 @@ class Publishers {
   Execution Publish(const Frame& frame);  // For both versions.
   void Flush();                           // Sends the collected outcomes.
 
-  void AddUsedStreams(std::vector<StreamUse>* uses) const;
+  void AddUsedStreams(std::vector<QueueUse>* uses) const;
   bool EndAllOf(std::string_view stream);  // Returns whether there were any.
   void AddTo(std::vector<StreamPublisherRow>* rows) const;
 
@@ -62,14 +60,10 @@ class Publishers {
 
   Connection& connection_;
   Session& session_;
-  Counters& counters_;
   Map publishers_;
   uint64_t unconfirmed_ = 0;  // Entries of all publishers.
-  RateTurn turn_;             // Of the frame that waits.
-  bool awaits_quota_ = false;
   bool is_throttled_ = false;
   bool is_flush_due_ = false;
-  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker::stream_protocol

@@ -44,8 +44,7 @@ Code CodeOf(const absl::Status& status) {
 Session::Session(Connection* connection)
     : connection_(*connection),
       platform_(connection->platform()),
-      access_(&platform_, connection->principal(), connection->vhost()),
-      declarer_(connection, &access_),
+      access_(connection, 0, this),
       publishers_(connection, this),
       subscriptions_(connection, this) {}
 
@@ -78,34 +77,20 @@ void Session::Flush() {
 // ---- Finding streams ----------------------------------------------------------------------------
 
 bool Session::IsDecided() {
-  if (!access_.IsPending()) return true;
-  access_.WhenAnswered([this] { connection_.Retry(); });
-  return false;
+  return access_.IsDecided([this] { connection_.Retry(); });
 }
 
-const QueuePointer* Session::FindStream(const Topology& topology, std::string_view name) const {
-  const VhostView* const vhost = topology.FindVhost(connection_.vhost());
-  const QueuePointer* const queue = vhost == nullptr ? nullptr : vhost->FindQueue(name);
-  return queue != nullptr && (*queue)->traits().is_stream ? queue : nullptr;
-}
-
-std::optional<Session::Found> Session::OpenStream(std::string_view name, Right right) {
-  const std::shared_ptr<const Topology> topology = platform_.topology();
-  const Refusal refusal = access_.Check(*topology, right, Kind::kQueue, name);
-  if (!IsDecided()) return std::nullopt;
-  if (refusal) {
-    platform_.registry->OnChannelError(connection_, 0, *refusal);
-    return Found{.code = Code::kAccessRefused};
-  }
-  const QueuePointer* const stream = FindStream(*topology, name);
-  if (stream == nullptr) return Found{.code = Code::kStreamDoesNotExist};
-  return Found{.handle = platform_.handles->Open(*stream)};
+std::optional<Session::Found> Session::OpenStream(std::string_view name, QueueUse::Kind kind) {
+  auto opened = access_.OpenStream(name, kind, [this] { connection_.Retry(); });
+  if (!opened) return std::nullopt;
+  if (opened->handle != nullptr) return Found{.handle = std::move(opened->handle)};
+  return Found{.code = opened->is_refused ? Code::kAccessRefused : Code::kStreamDoesNotExist};
 }
 
 // ---- Publishers and subscriptions ---------------------------------------------------------------
 
 bool Session::On(const DeclarePublisher& request) {
-  std::optional<Found> found = OpenStream(request.stream, Right::kWrite);
+  std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kWriting);
   if (!found) return false;
   if (found->code == Code::kOk) {
     found->code = connection_.has_alarm() || request.reference.size() > kReferenceBytesMax
@@ -123,7 +108,7 @@ bool Session::On(const DeletePublisher& request) {
 
 bool Session::On(const Subscribe& request) {
   if (!HasTurnToRoute()) return false;  // It may look for its partition.
-  std::optional<Found> found = OpenStream(request.stream, Right::kRead);
+  std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kReading);
   if (!found) return false;
   if (found->code == Code::kOk) {
     subscriptions_.Add(request, std::move(found->handle));
@@ -135,23 +120,16 @@ bool Session::On(const Subscribe& request) {
 
 bool Session::On(const StoreOffset& request) {
   if (StorableReference(request.reference).empty()) return true;
-  const std::optional<Found> found = OpenStream(request.stream, Right::kRead);
+  const std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kReading);
   if (!found || found->code != Code::kOk) return found.has_value();
-  if (IsLinkPosition(request.reference)) {
-    const std::string why = "offset '" + std::string(request.reference) +
-                            "' is the position of a link, and clients cannot change it";
-    platform_.registry->OnChannelError(connection_, 0,
-                                       amqp::Refuse(amqp::ReplyCode::kAccessRefused, why));
-    return true;
-  }
+  if (!access_.MayStoreOffset(request.reference)) return true;
   StreamHandle& stream = *found->handle->AsStream();
   if (awaited_room_ != nullptr) std::exchange(awaited_room_, nullptr)->Forget(this);
   if (!stream.HasRoomFor(this)) {
     awaited_room_ = found->handle;
     return false;
   }
-  const VhostQuota* const quota = connection_.quota().get();
-  if (quota == nullptr || quota->HasRoomForStreamName()) {
+  if (!access_.CheckRoomForOffset()) {
     stream.StoreOffset(request.reference, request.offset);
   } else {
     StoreKnownOffset(request, found->handle);
@@ -182,7 +160,7 @@ void Session::StoreKnownOffset(const StoreOffset& request, std::shared_ptr<Queue
 // Calls ask(StreamHandle&, AnswerFn<Value>), and later fill(const Value&, Response*).
 template <typename Response, typename Value, typename Ask, typename Fill>
 bool Session::AskStream(CorrelationId id, std::string_view name, Ask ask, Fill fill) {
-  const std::optional<Found> found = OpenStream(name, Right::kRead);
+  const std::optional<Found> found = OpenStream(name, QueueUse::Kind::kReading);
   if (!found) return false;
   if (found->code != Code::kOk) {
     connection_.Send(Response{.correlation_id = id, .code = found->code});
@@ -244,8 +222,8 @@ bool Session::On(const StreamStats& request) {
 
 // ---- Ending the use of streams ------------------------------------------------------------------
 
-std::vector<StreamUse> Session::UsedStreams() const {
-  std::vector<StreamUse> uses;
+std::vector<QueueUse> Session::ListUses() const {
+  std::vector<QueueUse> uses;
   publishers_.AddUsedStreams(&uses);
   subscriptions_.AddUsedStreams(&uses);
   return uses;
@@ -264,10 +242,9 @@ void Session::CheckStreamsLater() {
 void Session::EndStreams() {
   checks_streams_ = false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
-  for (const StreamUse& use : UsedStreams()) {
-    const QueuePointer* const now = FindStream(*topology, use.stream->name);
-    if (now == nullptr || (*now)->group != use.stream->group)
-      ended_streams_.insert(use.stream->name);
+  for (const QueueUse& use : ListUses()) {
+    const QueuePointer* const now = access_.FindStream(*topology, use.queue->name);
+    if (now == nullptr || (*now)->group != use.queue->group) ended_streams_.insert(use.queue->name);
   }
   for (const std::string& stream : std::exchange(ended_streams_, {})) {
     const bool had_publishers = publishers_.EndAllOf(stream);
@@ -277,28 +254,8 @@ void Session::EndStreams() {
   }
 }
 
-void Session::CheckPermissions() {
-  if (access_.IsPending()) {  // Answers that are on their way may be older than the change.
-    if (std::exchange(checks_permissions_later_, true)) return;
-    return access_.WhenAnswered([this] {
-      platform_.post(lifetime_.Guard([this] {
-        checks_permissions_later_ = false;
-        CheckPermissions();
-      }));
-    });
-  }
-  access_.WhenDecided(
-      [this](const Topology& topology) {
-        std::vector<std::string> refused;
-        for (const StreamUse& use : UsedStreams()) {
-          const std::string& name = use.stream->name;
-          if (!access_.Allows(topology, use.right, Kind::kQueue, name)) refused.push_back(name);
-        }
-        return refused;
-      },
-      [this](const std::vector<std::string>& refused) {
-        for (const std::string& stream : refused) EndStreamLater(stream);
-      });
+void Session::OnRevoked(const std::vector<QueueUse>& uses) {
+  for (const QueueUse& use : uses) EndStreamLater(use.queue->name);
 }
 
 void Session::AddTo(ConnectionRow* row) const {

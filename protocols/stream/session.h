@@ -9,8 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/access/access_cache.h"
-#include "broker/clients/declarer.h"
+#include "broker/clients/queue_access.h"
 #include "broker/ports/lifetime.h"
 #include "protocols/stream/connection.h"
 #include "protocols/stream/publishers.h"
@@ -18,7 +17,7 @@
 
 namespace warren::broker::stream_protocol {
 
-// Checks permissions, finds streams, and passes requests to its Publishers and Subscriptions, to
+// Opens streams with its QueueAccess, and passes requests to its Publishers and Subscriptions, to
 // the streams, or to the Declarer. Requests take effect in their order. Questions to one stream are
 // answered when the stream answers, so a stream without a leader does not delay the others.
 //
@@ -26,7 +25,7 @@ namespace warren::broker::stream_protocol {
 // publishers and subscriptions, and sends MetadataUpdate.
 //
 // Thread safety: its shard only.
-class Session final : private QueuePublisher {
+class Session final : private QueuePublisher, private QueueAccess::Listener {
  public:
   explicit Session(Connection* connection);  // It must outlive the session.
   ~Session() override;
@@ -43,12 +42,11 @@ class Session final : private QueuePublisher {
   bool HasSubscriptions() const { return !subscriptions_.empty(); }
   void EndStreamLater(const std::string& stream);
   void CheckStreamsLater();  // Ends the streams that were deleted.
-  void CheckPermissions();
+  QueueAccess& access() { return access_; }
   std::vector<const cluster::Binding*> FindPartitions(const ExchangeView& super_stream);
   void AddTo(ConnectionRow* row) const;
 
  private:
-  using Kind = AccessCache::Kind;
   static constexpr size_t kQuestionsMax = 256;
   struct Found {
     Code code = Code::kOk;
@@ -81,17 +79,19 @@ class Session final : private QueuePublisher {
   ResultFn<Result> AnswerChange(CorrelationId id);
   void AnswerMetadata(const MetadataAnswers& answers);
   void StoreKnownOffset(const StoreOffset& request, std::shared_ptr<QueueHandle> handle);
-  bool MayUse(const Topology& topology, Kind kind, std::string_view name);
 
   bool IsDecided();       // If a permission is pending, the request is retried when it is known.
   bool HasTurnToRoute();  // If not, the frame is executed again later.
   void CountRouteSteps(uint64_t steps);
-  const QueuePointer* FindStream(const Topology& topology, std::string_view name) const;
-  std::optional<Found> OpenStream(std::string_view name, Right right);  // nullopt: !IsDecided().
+  std::optional<Found> OpenStream(std::string_view name,
+                                  QueueUse::Kind kind);  // nullopt: !IsDecided().
   template <typename Response, typename Value, typename Ask, typename Fill>
   bool AskStream(CorrelationId id, std::string_view name, Ask ask, Fill fill);
-  std::vector<StreamUse> UsedStreams() const;
   void EndStreams();
+
+  // QueueAccess::Listener
+  std::vector<QueueUse> ListUses() const override;
+  void OnRevoked(const std::vector<QueueUse>& uses) override;
 
   // For StoreOffset, which has no outcome.
   void OnOutcome(QueueHandle&, PublishTicket, PublishTicket, replication::PublishOutcome::Kind,
@@ -100,15 +100,13 @@ class Session final : private QueuePublisher {
 
   Connection& connection_;
   const ClientPlatform& platform_;
-  AccessCache access_;
-  Declarer declarer_;
+  QueueAccess access_;
   Publishers publishers_;
   Subscriptions subscriptions_;
   std::list<std::shared_ptr<QueueHandle>> asked_;  // One for each question without an answer.
   std::shared_ptr<QueueHandle> awaited_room_;      // The last stream without room for an offset.
   std::set<std::string> ended_streams_;
   bool checks_streams_ = false;
-  bool checks_permissions_later_ = false;
   bool is_busy_ = false;  // Later requests must wait for the end of this one.
   Lifetime lifetime_;
 };

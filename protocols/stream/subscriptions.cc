@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/clients/room_for_lists.h"
+#include "broker/clients/stream_reader.h"
 #include "protocols/stream/session.h"
 
 namespace warren::broker::stream_protocol {
@@ -38,11 +38,10 @@ bool AreAcceptable(const StringMap& properties) {
          (!name.empty() || !IsSingleActive(properties));
 }
 
-uint64_t MemoryOf(const ClientContext& client, const Subscribe& request) {
-  uint64_t bytes = 0;
-  for (const auto& [key, value] : request.properties.entries) bytes += key.size() + value.size();
-  return WithRoomForLists(
-      client, ClientContext::MemoryOfConsumer(bytes, request.properties.entries.size()));
+QueueAccess::ConsumerSize SizeOf(const StringMap& properties) {
+  QueueAccess::ConsumerSize size{.filters = properties.size()};
+  for (const auto& [key, value] : properties) size.argument_bytes += key.size() + value.size();
+  return size;
 }
 
 StreamSelection SelectionOf(const Subscribe& request) {
@@ -78,30 +77,24 @@ std::optional<ConsumerGroupName> GroupOf(const Subscribe& request, const VhostVi
 class Subscriptions::Subscription final : private StreamSubscription::Listener {
  public:
   Subscription(Subscriptions* owner, const Subscribe& request, std::shared_ptr<QueueHandle> handle,
-               std::optional<ConsumerGroupName> group)
+               QuotaCharge memory, std::optional<ConsumerGroupName> group)
       : owner_(*owner),
         connection_(owner->connection_),
         id_(request.subscription_id),
-        handle_(std::move(handle)),
-        memory_(ChargeMemory(connection_.quota(), MemoryOf(connection_, request))),
         group_(std::move(group)),
         properties_(ToTable(request.properties.entries)),
         selection_(SelectionOf(request)),
-        reader_(handle_->AsStream()->Subscribe(this, group_)),
+        reader_(&connection_, std::move(handle), std::move(memory), this, group_),
         request_(request.correlation_id),
         credit_(request.credit),
         is_active_(!group_) {
-    ++connection_.counters()->consumers_begun;
-    if (is_active_) reader_->Start(selection_);
+    if (is_active_) reader_.Start(selection_);
   }
-  ~Subscription() override {
-    std::erase(owner_.ready_, this);
-    ++connection_.counters()->consumers_ended;
-  }
+  ~Subscription() override { std::erase(owner_.ready_, this); }
   Subscription(const Subscription&) = delete;
   Subscription& operator=(const Subscription&) = delete;
 
-  const cluster::Queue& stream() const { return *handle_->queue(); }
+  const cluster::Queue& stream() const { return reader_.stream(); }
 
   // Answers Subscribe. Returns false if that was done before.
   bool Answer(Code code) {
@@ -120,10 +113,10 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   void OnAnswer(const ConsumerUpdateResponse& response) {
     if (!update_ || update_->id != response.correlation_id) return;
     update_.reset();
-    if (!is_active_) return reader_->Stop();
+    if (!is_active_) return reader_.Stop();
     StreamSelection selection = selection_;
     selection.start = response.start.value_or(selection.start);
-    reader_->Start(selection);
+    reader_.Start(selection);
   }
 
   std::optional<base::MonotonicTime> deadline() const {
@@ -134,7 +127,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   bool DeliverChunks() {
     for (; credit_ > 0 && is_reading_; --credit_) {
       if (!connection_.TakesMessages()) return false;
-      std::optional<StreamChunk> chunk = reader_->Next();
+      std::optional<StreamChunk> chunk = reader_.Next();
       if (!chunk) break;
       Send(*std::move(chunk));
     }
@@ -145,7 +138,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   StreamSubscriptionRow Describe() const {
     return {.id = static_cast<uint8_t>(id_),
             .stream = stream().name,
-            .consumed = consumed_,
+            .consumed = reader_.consumed(),
             .credit = credit_,
             .next_offset = is_reading_ ? std::optional(next_.value()) : std::nullopt,
             .active = is_active_,
@@ -169,14 +162,11 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
     OutputQueue& output = connection_.output();
     const DeliveredChunk head{.header = chunk.header};
     if (connection_.takes_deliver_v2()) {
-      AppendFrameHead(DeliverV2{id_, reader_->last_chunk(), head}, &output);
+      AppendFrameHead(DeliverV2{id_, reader_.last_chunk(), head}, &output);
     } else {
       AppendFrameHead(Deliver{id_, head}, &output);
     }
     next_ = chunk.header.next_offset();
-    consumed_ += chunk.header.records;
-    connection_.counters()->delivered_auto += chunk.header.records;
-    connection_.counters()->delivered_bytes += chunk.data.size();
     const bool is_filtered = !selection_.filter_values.empty();
     if (chunk.data.size() >= (is_filtered ? kFilteredSliceMin : OutputQueue::kSliceMin)) {
       output.AppendSlice(std::move(chunk.data));
@@ -217,16 +207,13 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   Subscriptions& owner_;
   Connection& connection_;
   const SubscriptionId id_;
-  const std::shared_ptr<QueueHandle> handle_;
-  const QuotaCharge memory_;
   const std::optional<ConsumerGroupName> group_;
   const amqp::PackedTable properties_;
   const StreamSelection selection_;
-  const std::unique_ptr<StreamSubscription> reader_;
+  StreamReader reader_;
   std::optional<CorrelationId> request_;  // Of Subscribe, until it is answered.
   std::optional<Update> update_;
   uint64_t credit_;
-  uint64_t consumed_ = 0;
   stream::Offset next_;
   bool is_active_;
   bool is_reading_ = false;
@@ -248,13 +235,15 @@ void Subscriptions::Add(const Subscribe& request, std::shared_ptr<QueueHandle> h
   if (vhost == nullptr || !AreAcceptable(request.properties.entries)) {
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }
-  if (const Refusal why = connection_.AdmitMemory(MemoryOf(connection_, request),
-                                                  amqp::ReplyCode::kPreconditionFailed)) {
-    connection_.platform().registry->OnChannelError(connection_, 0, *why);  // Logs the reason.
+  DirectoryResult<QuotaCharge> memory =
+      session_.access().AdmitConsumer(SizeOf(request.properties.entries));
+  if (const auto* const why = std::get_if<amqp::ReplyError>(&memory)) {
+    session_.access().Report(*why);
     return connection_.Send(SubscribeResponse{request.correlation_id, Code::kPreconditionFailed});
   }
   subscriptions_.emplace(request.subscription_id,
                          std::make_unique<Subscription>(this, request, std::move(handle),
+                                                        std::get<QuotaCharge>(std::move(memory)),
                                                         GroupOf(request, *vhost, &session_)));
 }
 
@@ -307,9 +296,9 @@ bool Subscriptions::EndAllOf(std::string_view stream) {
   return is_known;
 }
 
-void Subscriptions::AddUsedStreams(std::vector<StreamUse>* uses) const {
+void Subscriptions::AddUsedStreams(std::vector<QueueUse>* uses) const {
   for (const auto& [id, subscription] : subscriptions_) {
-    uses->push_back({.stream = &subscription->stream(), .right = Right::kRead});
+    uses->push_back({.queue = &subscription->stream(), .kind = QueueUse::Kind::kReading});
   }
 }
 

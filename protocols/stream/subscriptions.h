@@ -9,6 +9,7 @@
 
 #include "absl/container/btree_map.h"
 
+#include "broker/clients/queue_access.h"
 #include "broker/ports/stream_handle.h"
 #include "protocols/stream/connection.h"
 
@@ -36,7 +37,7 @@ class Subscriptions {
   void Flush();  // Delivers chunks.
 
   bool empty() const { return subscriptions_.empty(); }
-  void AddUsedStreams(std::vector<StreamUse>* uses) const;
+  void AddUsedStreams(std::vector<QueueUse>* uses) const;
   bool EndAllOf(std::string_view stream);  // Returns whether the client knows any of them.
   void AddTo(std::vector<StreamSubscriptionRow>* rows) const;
 

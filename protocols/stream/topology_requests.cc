@@ -125,31 +125,32 @@ bool Session::On(const Create& request) {
     connection_.Send(CreateResponse{request.correlation_id, Code::kPreconditionFailed});
     return true;
   }
-  declarer_.DeclareQueue({.name = std::string(request.stream),
-                          .durable = true,
-                          .arguments = QueueArgumentsOf(request.arguments)},
-                         AnswerChange<CreateResponse, QueueDeclared>(request.correlation_id));
+  access_.declarer().DeclareQueue(
+      {.name = std::string(request.stream),
+       .durable = true,
+       .arguments = QueueArgumentsOf(request.arguments)},
+      AnswerChange<CreateResponse, QueueDeclared>(request.correlation_id));
   return true;
 }
 
 // The Declarer refuses a client without the permission, and audits that.
 bool Session::On(const Delete& request) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
-  const bool is_allowed =
-      access_.Allows(*topology, Right::kConfigure, Kind::kQueue, request.stream);
+  const bool is_allowed = access_.MayDeleteQueue(*topology, request.stream);
   if (!IsDecided()) return false;
-  if (FindStream(*topology, request.stream) == nullptr) {
+  if (access_.FindStream(*topology, request.stream) == nullptr) {
     connection_.Send(DeleteResponse{request.correlation_id,
                                     is_allowed ? Code::kStreamDoesNotExist : Code::kAccessRefused});
   } else {
-    declarer_.DeleteQueue(std::string(request.stream), {},
-                          AnswerChange<DeleteResponse, MessagesGone>(request.correlation_id));
+    access_.declarer().DeleteQueue(
+        std::string(request.stream), {},
+        AnswerChange<DeleteResponse, MessagesGone>(request.correlation_id));
   }
   return true;
 }
 
 bool Session::On(const CreateSuperStream& request) {
-  declarer_.CreateSuperStream(
+  access_.declarer().CreateSuperStream(
       {.name = std::string(request.super_stream),
        .partitions = {request.partitions.begin(), request.partitions.end()},
        .binding_keys = {request.binding_keys.begin(), request.binding_keys.end()},
@@ -159,7 +160,7 @@ bool Session::On(const CreateSuperStream& request) {
 }
 
 bool Session::On(const DeleteSuperStream& request) {
-  declarer_.DeleteSuperStream(
+  access_.declarer().DeleteSuperStream(
       std::string(request.super_stream),
       AnswerChange<DeleteSuperStreamResponse, Changed>(request.correlation_id));
   return true;
@@ -178,11 +179,6 @@ struct Session::MetadataAnswers {
   size_t missing = 0;
 };
 
-bool Session::MayUse(const Topology& topology, Kind kind, std::string_view name) {
-  return access_.Allows(topology, Right::kRead, kind, name) ||
-         access_.Allows(topology, Right::kWrite, kind, name);
-}
-
 bool Session::On(const Metadata& request) {
   if (request.streams.size() > kMetadataStreamsMax) {
     connection_.Fail(Code::kPreconditionFailed, absl::StrCat("Metadata may ask for at most ",
@@ -194,8 +190,8 @@ bool Session::On(const Metadata& request) {
   answers->id = request.correlation_id;
   for (const std::string_view name : request.streams) {
     MetadataAnswers::Stream& stream = answers->streams[std::string(name)];
-    const QueuePointer* const record = FindStream(*topology, name);
-    if (!MayUse(*topology, Kind::kQueue, name)) {
+    const QueuePointer* const record = access_.FindStream(*topology, name);
+    if (!access_.MayDescribeQueue(*topology, name)) {
       stream.code = Code::kAccessRefused;
     } else if (record == nullptr) {
       stream.code = Code::kStreamDoesNotExist;
@@ -274,7 +270,7 @@ bool Session::On(const Route& request) {
   const ExchangeView* const exchange =
       vhost == nullptr ? nullptr : vhost->FindExchange(request.super_stream);
   RouteResponse response{.correlation_id = request.correlation_id};
-  bool is_allowed = access_.Allows(*topology, Right::kWrite, Kind::kExchange, request.super_stream);
+  bool is_allowed = access_.MayWriteExchange(*topology, request.super_stream);
   RouteBuffer routed;
   if (exchange == nullptr) {
     response.code = Code::kStreamDoesNotExist;
@@ -285,8 +281,7 @@ bool Session::On(const Route& request) {
   for (const QueuePointer* const queue : routed.queues()) {
     if (!(*queue)->traits().is_stream) continue;
     response.streams.emplace_back((*queue)->name);
-    is_allowed =
-        is_allowed && access_.Allows(*topology, Right::kWrite, Kind::kQueue, (*queue)->name);
+    is_allowed = is_allowed && access_.MayWriteQueue(*topology, (*queue)->name);
   }
   if (!IsDecided()) return false;
   connection_.Send(is_allowed ? response
@@ -301,13 +296,13 @@ bool Session::On(const Partitions& request) {
   const ExchangeView* const exchange =
       vhost == nullptr ? nullptr : vhost->FindExchange(request.super_stream);
   PartitionsResponse response{.correlation_id = request.correlation_id};
-  bool is_allowed = MayUse(*topology, Kind::kExchange, request.super_stream);
+  bool is_allowed = access_.MayDescribeExchange(*topology, request.super_stream);
   if (exchange == nullptr) {
     response.code = Code::kStreamDoesNotExist;
   } else if (is_allowed) {
     for (const cluster::Binding* const binding : FindPartitions(*exchange)) {
       response.streams.emplace_back(binding->destination);
-      is_allowed = is_allowed && MayUse(*topology, Kind::kQueue, binding->destination);
+      is_allowed = is_allowed && access_.MayDescribeQueue(*topology, binding->destination);
     }
   }
   if (!IsDecided()) return false;
