@@ -55,7 +55,7 @@ warren_library(
     routes/raft_groups.cc
     routes/replicas.cc
     json/row_json.cc
-    json/selected_messages.cc
+    routes/selected_messages.cc
     routes/shovels.cc
     routes/standby.cc
     routes/streams.cc

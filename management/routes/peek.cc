@@ -13,8 +13,8 @@
 #include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
 #include "management/json/queue_rows.h"
-#include "management/json/selected_messages.h"
 #include "management/route.h"
+#include "management/routes/selected_messages.h"
 #include "operations/messages/stream_access.h"
 
 namespace warren::management {

@@ -1,4 +1,4 @@
-#include "management/json/selected_messages.h"
+#include "management/routes/selected_messages.h"
 
 #include <openssl/evp.h>
 
