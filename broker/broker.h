@@ -161,9 +161,6 @@ class Broker {
   absl::StatusOr<uint64_t> PurgeQueue(const QueuePointer& queue);
   absl::StatusOr<uint64_t> DeleteQueue(const QueuePointer& queue, DeleteConditions conditions,
                                        const std::string& acting_user = "");
-  // `place` 0 is the message that would be delivered next. Returns NOT_FOUND if there are fewer
-  // messages.
-  absl::StatusOr<replication::PeekedMessage> PeekQueue(const cluster::Queue& queue, uint64_t place);
   // Returns the state of the replica on this node, or nullopt if there is none.
   std::optional<replication::GroupView> ViewGroup(replication::GroupId group);
   // Calls look() on the catalog's shard, which is blocked meanwhile. Copy pointers, and read their

@@ -19,8 +19,6 @@ namespace {
 using replication::Shard;
 using replication::ShardNo;
 
-constexpr absl::Duration kPeekTimeout = absl::Seconds(30);
-
 // Calls begin(shard, answer) on the shard and waits until answer(result) is called.
 template <typename Result, typename Begin>
 Result Await(replication::Node& node, ShardNo shard, Begin begin) {
@@ -93,19 +91,6 @@ absl::StatusOr<uint64_t> Broker::DeleteQueue(const QueuePointer& queue, DeleteCo
   return Count(Await<DirectoryResult<MessagesGone>>(*node_, shard, [&](Shard&, auto answer) {
     on(shard).directory().DeleteQueueAs(acting_user, queue, conditions, std::move(answer));
   }));
-}
-
-absl::StatusOr<replication::PeekedMessage> Broker::PeekQueue(const cluster::Queue& queue,
-                                                             uint64_t place) {
-  replication::Reply reply = Await<replication::Reply>(
-      *node_, node_->ShardOfGroup(queue.group), [&](Shard& shard, auto answer) {
-        shard.Ask(queue.group, queue.members, replication::PeekMessage{.place = place},
-                  kPeekTimeout, std::move(answer));
-      });
-  if (auto* const peeked = std::get_if<replication::PeekedMessage>(&reply.answer)) {
-    return std::move(*peeked);
-  }
-  return absl::Status(reply.code, reply.text);
 }
 
 std::optional<replication::GroupView> Broker::ViewGroup(replication::GroupId group) {

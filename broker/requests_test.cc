@@ -61,14 +61,6 @@ class OperationsTest : public ::testing::Test {
   std::unique_ptr<testing::NodeClient> client_;
 };
 
-TEST_F(OperationsTest, PeekDoesNotRemoveMessages) {
-  const auto second = broker_->PeekQueue(*Queue(), 1);
-  ASSERT_THAT(second, IsOk());
-  EXPECT_EQ(Message::Parse(second->content)->body(), "two");
-  EXPECT_THAT(broker_->PeekQueue(*Queue(), 2), StatusIs(absl::StatusCode::kNotFound));
-  EXPECT_EQ(broker_->Collect().of_queues.ready, 2u);
-}
-
 TEST_F(OperationsTest, PurgedQueueCanBeDeletedAsEmpty) {
   const DeleteConditions if_empty{.if_empty = true};
   EXPECT_THAT(broker_->DeleteQueue(Queue(), if_empty),

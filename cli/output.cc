@@ -105,15 +105,15 @@ void Output::AddRow(const Message& row) {
     for (const Column& column : columns_) cells.push_back(ToText(row, column));
     return WriteLine(cells);
   }
-  const bool is_stream = settings_.format == Format::kJsonStream;
-  std::string json = is_stream ? "{" : is_first ? "\n{" : ",\n{";
+  const bool is_json_stream = settings_.format == Format::kJsonStream;
+  std::string json = is_json_stream ? "{" : is_first ? "\n{" : ",\n{";
   for (const Column& column : columns_) {
     if (&column != &columns_.front()) json.append(",");
     AppendJsonString(column.name, &json);
     json.append(":");
     AppendJson(row, column, &json);
   }
-  out_ << json << (is_stream ? "}\n" : "}");
+  out_ << json << (is_json_stream ? "}\n" : "}");
 }
 
 void Output::EndRows(std::string_view if_none) {

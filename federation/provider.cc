@@ -198,7 +198,7 @@ void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* list
     vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
       // The upstream cluster has no queue with a name that this one has generated.
       // The messages of a stream cannot be moved.
-      if (!queue->name.starts_with("amq.") && !queue->traits().is_stream)
+      if (!queue->name.starts_with("amq.") && !queue->traits().keeps_delivered)
         ListQueue(queue, all, listing);
     });
   }

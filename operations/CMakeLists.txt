@@ -100,6 +100,8 @@ warren_library(
     standby/standby_roles.cc
     statistics/statistics.cc
     membership/stop_advisor.cc
+    messages/stored_messages.cc
+    messages/stored_messages_stream.cc
     messages/stream_access.cc
     streams/stream_clients.cc
     streams/stream_contents.cc

@@ -167,7 +167,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   }
   void Of(Ref<ReturnedMessage> v) { All(v.sequence, v.message, v.content, v.filter); }
   void Of(Ref<AppendReturned> v) {
-    All(v.declaration, v.producer, v.is_stream, v.waits_for_standby, v.messages);
+    All(v.declaration, v.producer, v.stores_chunks, v.waits_for_standby, v.messages);
   }
   void Of(Ref<SiteCall> v) { All(v.id, v.request); }
   void Of(Ref<SiteAnswer> v) { All(v.id, v.code, v.why, v.result.verdicts, v.result.taken); }

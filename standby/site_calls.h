@@ -52,7 +52,7 @@ struct ReturnedMessage {
 struct AppendReturned {
   base::Bytes declaration{};  // An encoded cluster::DeclareQueue; executed if the queue is missing.
   std::string producer{};
-  bool is_stream = false;
+  bool stores_chunks = false;
   bool waits_for_standby = false;  // If the queue has the policy standby-confirm.
   std::vector<ReturnedMessage> messages{};
 };

@@ -180,7 +180,7 @@ void CatalogDirectory::DeleteQueueAs(const std::string& user,
 
 void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                                   ResultFn<MessagesGone> done) {
-  if (queue->traits().is_stream) {
+  if (queue->traits().keeps_delivered) {
     return Here<DirectoryResult<MessagesGone>>(std::move(done))(amqp::Refuse(
         amqp::ReplyCode::kNotImplemented,
         fmt::format("queue.purge not supported by stream queues queue '{}' in vhost '{}'",

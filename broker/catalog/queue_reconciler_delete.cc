@@ -90,7 +90,7 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
   const uint32_t protocol = platform_.shard->protocol();
   // The answer of a stream has no count. The leader of another queue counts its messages itself.
   const auto in_stream = std::make_shared<uint64_t>(0);
-  if (queue->traits().is_stream && !queue->copy_of &&
+  if (queue->traits().stores_chunks && !queue->copy_of &&
       platform_.catalog->catalog()->state().site()->ServesClients()) {
     platform_.shard->Ask(
         queue->group, queue->members, replication::GetStats(), kDeleteTimeout,

@@ -112,11 +112,11 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   if (Refusal refusal = cluster::CheckConsumerArguments(queue.type, arguments, subject))
     return refusal;
   options->priority = cluster::ConsumerPriorityOf(arguments);
-  if (!queue.traits().is_stream) options->timeout = cluster::ConsumerTimeoutOf(arguments);
+  if (!queue.traits().keeps_delivered) options->timeout = cluster::ConsumerTimeoutOf(arguments);
   const amqp::Value* const positions = arguments.Find(kPositionHeader);
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
-  if (queue.traits().is_stream) {
+  if (queue.traits().has_offsets) {
     Refusal refusal =
         SelectFromStream(queue, arguments, platform_, client_.identity().ToText(), options);
     if (refusal) return refusal;
@@ -312,7 +312,7 @@ void ClientChannel::Get(std::string queue, bool no_ack, ResultFn<Fetched> done) 
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
           return done(std::move(*error));
         const QueuePointer& source = std::get<QueuePointer>(found);
-        if (source->traits().is_stream) {
+        if (source->traits().keeps_delivered) {
           return done(Refuse(ReplyCode::kNotImplemented,
                              "basic.get not supported by stream queues " + NameInVhost(*source)));
         }

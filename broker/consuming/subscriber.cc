@@ -240,7 +240,8 @@ void Subscriber::SendSettlement() {
 Consumer* Subscriber::FindConsumerForCredit(const Holder& holder, uint64_t messages) const {
   Consumer* const consumer = holder.consumer;
   if (consumer == nullptr || !consumer->MayBeGranted() || prefetch_.limit() > 0) return nullptr;
-  if (holder.handle->queue()->traits().is_stream || !listener_->TakesMessages()) return nullptr;
+  if (holder.handle->queue()->traits().keeps_delivered || !listener_->TakesMessages())
+    return nullptr;
   const bool fits = CreditFor(*consumer, static_cast<uint32_t>(messages)) == messages;
   return fits && listener_->SupportsReturnsWithCredit() ? consumer : nullptr;
 }

@@ -18,7 +18,8 @@ constexpr uint64_t kOvertakenBytesMax = uint64_t{8} << 20;
 
 StoreDemand DemandOf(const OutgoingMessage& message, const cluster::Queue& queue) {
   StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
-  if (!queue.traits().is_stream || message.message.producer) demand.in_memory += kMemoryPerMessage;
+  if (!queue.traits().stores_chunks || message.message.producer)
+    demand.in_memory += kMemoryPerMessage;
   constexpr uint64_t kTransitBytes = 4 << 10;  // For each copy, until it is stored.
   if (message.to.size() > kCopiesPerMessage) demand.in_memory += kTransitBytes;
   return demand;

@@ -28,10 +28,10 @@ constexpr absl::Duration kReportMissingAfter = absl::Seconds(5);
 // For a queue, assumes the longest ids. The first few are free, so that an empty vhost shows 0.
 uint64_t MemoryOfIds(const replication::Group& group, const QueueMachineType& type,
                      const queue::Counts& counts) {
-  const bool is_stream = group.kind() == kStreamKind;
-  const uint64_t bytes = is_stream ? type.memory_bytes(*group.machine())
+  const bool has_names = group.kind() == kStreamKind;  // Of publishers and offsets.
+  const uint64_t bytes = has_names ? type.memory_bytes(*group.machine())
                                    : counts.deduplication_ids * 384 + counts.producers * 1024;
-  return bytes - std::min<uint64_t>(bytes, is_stream ? 64 << 10 : 4 << 10);
+  return bytes - std::min<uint64_t>(bytes, has_names ? 64 << 10 : 4 << 10);
 }
 
 // The messages of a stream have no state.

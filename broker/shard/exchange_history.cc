@@ -67,7 +67,7 @@ class ExchangeHistory::Replay final : public QueuePublisher {
   StoreDemand DemandOf(const RecentMessage& message) const {
     const cluster::Queue& queue = *handle_->queue();
     StoreDemand demand = DemandIn(queue, message.content.size() + raft::kEntryOverheadBytes);
-    if (!queue.traits().is_stream) demand.in_memory += kMemoryPerMessage;
+    if (!queue.traits().stores_chunks) demand.in_memory += kMemoryPerMessage;
     return demand;
   }
 

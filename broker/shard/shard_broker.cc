@@ -50,7 +50,7 @@ bool ConsumesFromStream(const Client& client, const Topology& topology) {
   client.AddTo(&consumers);
   return vhost != nullptr && std::ranges::any_of(consumers, [vhost](const ConsumerRow& each) {
            const QueuePointer* const queue = vhost->FindQueue(each.queue);
-           return queue != nullptr && (*queue)->traits().is_stream;
+           return queue != nullptr && (*queue)->traits().has_offsets;
          });
 }
 

@@ -111,12 +111,12 @@ class Collector final : public SiteUser {
 class Auditor final : public SiteUser {
  public:
   Auditor(const UserGround& ground, const cluster::Queue& depot)
-      : SiteUser(ground), queue_(depot.name), is_stream_(depot.traits().is_stream) {}
+      : SiteUser(ground), queue_(depot.name), has_offsets_(depot.traits().has_offsets) {}
 
   void OnOpen() override {
     received_.clear();
     const std::string arguments =
-        amqp::EncodeTable(is_stream_ ? amqp::Table{{"x-stream-offset", "first"}} : amqp::Table());
+        amqp::EncodeTable(has_offsets_ ? amqp::Table{{"x-stream-offset", "first"}} : amqp::Table());
     client_.Call(amqp::BasicQos{.prefetch_count = UINT16_MAX}, IgnoreReply);
     client_.Call(amqp::BasicConsume{.queue = queue_, .arguments = amqp::TableView(arguments)},
                  IgnoreReply);
@@ -133,7 +133,7 @@ class Auditor final : public SiteUser {
 
  private:
   const std::string queue_;
-  const bool is_stream_;
+  const bool has_offsets_;
   Deposits received_;  // It acknowledges nothing, so each connection gets a message once.
 };
 

@@ -106,7 +106,7 @@ class Appender final : public QueueFiller {
 
   absl::Status Add(const raft::Entry& entry) override {
     if (!live_.Contains(entry.id.index.value())) return absl::OkStatus();
-    return to_.queue->is_stream() ? AddChunk(entry) : AddMessages(entry);
+    return to_.queue->stores_chunks() ? AddChunk(entry) : AddMessages(entry);
   }
 
   size_t bytes() const override { return bytes_; }

@@ -23,13 +23,13 @@ std::string NameOf(const ReplayedQueue& queue) {
 }
 
 std::unique_ptr<standby::CopiedMachine> NewMachine(const ReplayedQueue& queue) {
-  if (queue.is_stream()) return std::make_unique<broker::streams::CopiedStream>();
+  if (queue.stores_chunks()) return std::make_unique<broker::streams::CopiedStream>();
   return std::make_unique<standby::CopiedQueue>();
 }
 
 // Sets queue.messages. Returns whether the contents of all of them are present.
 bool CountMessages(const base::IntervalSet& present, ReplayedQueue& queue) {
-  if (!queue.is_stream()) {
+  if (!queue.stores_chunks()) {
     queue.ForEachMessage([&queue](const auto&) { ++queue.messages; });
     base::IntervalSet missing = queue.machine->Live(queue.last);
     missing.EraseRange(0, queue.after.value());
@@ -55,7 +55,7 @@ bool CountMessages(const base::IntervalSet& present, ReplayedQueue& queue) {
 }  // namespace
 
 void ReplayedQueue::ForEachMessage(absl::FunctionRef<void(const Message&)> visit) const {
-  if (machine == nullptr || is_stream()) return;
+  if (machine == nullptr || stores_chunks()) return;
   static_cast<const standby::CopiedQueue&>(*machine).ForEachMessage([&](const Message& message) {
     if (message.position.entry.value() > after.value()) visit(message);
   });
@@ -136,7 +136,7 @@ absl::Status Replay::Add(standby::Piece piece) {
   }
   for (raft::Entry& entry : piece.entries) {
     WARREN_ASSIGN_OR_RETURN(auto outline, queue.machine->OutlineOf(entry), NameOf(queue));
-    if (!queue.is_stream()) {
+    if (!queue.stores_chunks()) {
       tracked.present.Insert(entry.id.index.value());
     } else if (outline.has_contents) {
       const auto head = *broker::streams::Decode<broker::streams::RecordHead>(entry.payload);

@@ -32,7 +32,7 @@ struct ReplayedQueue {
   uint64_t messages = 0;
   bool is_incomplete = false;
 
-  bool is_stream() const { return record->traits().is_stream; }
+  bool stores_chunks() const { return record->traits().stores_chunks; }
 
   using Message = standby::KeptMessage;
   // Visits the messages whose contents the series has. Visits none of a stream.
@@ -73,7 +73,7 @@ class Replay {
     StandbyCopy* of_standby = nullptr;  // Is `queue.machine`, if the backup is of a standby.
   };
 
-  absl::Status Add(standby::Definitions definitions);
+  absl::Status Add(const standby::Definitions& definitions);
   absl::Status Add(standby::Piece piece);
   absl::Status Add(standby::Deletion deletion);
   absl::Status Add(standby::RoundEnd end);

@@ -295,8 +295,8 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
                             "; repeat that restore, or run `restore --abort`");
   } else if (!job.IsOwn() && !options_.appends && (!is_early || manifest_.is_partial)) {
     obstacle = " exists; use --as for another name, or --append to add the messages to it";
-  } else if (!job.IsOwn() && found.is_stream() != queue.is_stream()) {
-    obstacle = found.is_stream() ? " is a stream now; use --as" : " is no stream now; use --as";
+  } else if (!job.IsOwn() && found.stores_chunks() != queue.stores_chunks()) {
+    obstacle = found.stores_chunks() ? " is a stream now; use --as" : " is no stream now; use --as";
   }
   if (!obstacle.empty()) {
     job.row->set_result("exists");
@@ -333,7 +333,7 @@ void Restore::CountExpired(Job& job) {
         job.row->expired(), " messages of ", name, " expire at once, because their TTL has passed",
         options_.restarts_ttl ? "" : "; --restart-ttl would keep them"));
   }
-  if (!queue.is_stream() || queue.machine == nullptr || job.appends) return;
+  if (!queue.stores_chunks() || queue.machine == nullptr || job.appends) return;
   const auto& stream = static_cast<const broker::streams::CopiedStream&>(*queue.machine).machine();
   if (stream.segments().NextDeadline(stream.config()).value_or(now_) < now_) {
     warnings_.push_back(name +

@@ -85,7 +85,7 @@ std::optional<size_t> StreamSharer::Add(standby::Batch* batch, const cluster::St
 
 // The series needs the folders for its earlier times, unless the stream has had no piece.
 void StreamSharer::OnDeletion(raft::GroupId queue, Manifest* manifest) {
-  is_stream_.erase(queue);
+  stores_chunks_.erase(queue);
   streams_.erase(queue);
   if (reused_.erase(queue) > 0)
     std::erase_if(manifest->streams, [queue](const auto& each) { return each.stream == queue; });
@@ -95,13 +95,15 @@ void StreamSharer::OnDeletion(raft::GroupId queue, Manifest* manifest) {
 }
 
 bool StreamSharer::IsStream(raft::GroupId queue, const cluster::State& definitions) {
-  if (const auto known = is_stream_.find(queue); known != is_stream_.end()) return known->second;
+  if (const auto known = stores_chunks_.find(queue); known != stores_chunks_.end())
+    return known->second;
   for (const auto& [vhost, content] : definitions.vhosts()) {
     for (const auto& [name, each] : content.queues) {
-      if (each->copy_of) is_stream_.try_emplace(each->copy_of->source, each->traits().is_stream);
+      if (each->copy_of)
+        stores_chunks_.try_emplace(each->copy_of->source, each->traits().stores_chunks);
     }
   }
-  return is_stream_[queue];
+  return stores_chunks_[queue];
 }
 
 size_t StreamSharer::AddPiece(standby::Piece* piece, Manifest* manifest) {

@@ -58,7 +58,7 @@ class StreamSharer {
   static absl::StatusOr<StreamFolder> WriteFile(raft::GroupId id, Stream* stream, Archive* archive,
                                                 Manifest* manifest);
 
-  std::map<raft::GroupId, bool> is_stream_;
+  std::map<raft::GroupId, bool> stores_chunks_;
   std::map<raft::GroupId, Stream> streams_;
   std::set<raft::GroupId> reused_;  // Until their first piece.
   size_t added_bytes_ = 0;

@@ -96,7 +96,7 @@ absl::StatusOr<std::set<std::string>> ReadVhostsWithMessages(const Migration& mi
   WARREN_ASSIGN_OR_RETURN(const auto there,
                           migration.old().ReadQueues(OldCluster::Zeros::kTrusted));
   for (const OldQueue& queue : there) {
-    if ((queue.ready != 0 || queue.total > 0) && !queue.is_stream) names.insert(queue.vhost);
+    if ((queue.ready != 0 || queue.total > 0) && !queue.keeps_delivered) names.insert(queue.vhost);
   }
   return names;
 }

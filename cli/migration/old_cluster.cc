@@ -242,7 +242,7 @@ absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const 
           {.vhost = vhost,
            .name = probes[i].name,
            .is_internal = !FieldOf(FieldOf(*rows[i], "arguments"), "x-internal-purpose").is_null(),
-           .is_stream = TextOf(*rows[i], "type") == "stream",
+           .keeps_delivered = TextOf(*rows[i], "type") == "stream",
            .is_auto_delete = IsTrue(*rows[i], "auto_delete"),
            .ready = counts[i].ready,
            .consumers = counts[i].consumers,

@@ -27,8 +27,8 @@ std::string Describe(const std::string& kind, const std::string& vhost, const st
 struct OldQueue {
   std::string vhost{};
   std::string name{};
-  bool is_internal = false;  // It belongs to a link, and is never federated.
-  bool is_stream = false;    // It never becomes empty.
+  bool is_internal = false;      // It belongs to a link, and is never federated.
+  bool keeps_delivered = false;  // It never becomes empty.
   bool is_auto_delete = false;
   std::optional<uint64_t> ready{};      // Current.
   std::optional<uint64_t> consumers{};  // Current; with those of the links.

@@ -126,7 +126,7 @@ void QueueRows::PutMembers(const cluster::Queue& queue, const reports::QueueStat
     fields->Put("recoverable_slaves", [&] { return sorted(mirrors->all); });
   }
   if (!queue.traits().is_always_replicated) return;
-  if (queue.traits().is_stream) {
+  if (queue.traits().has_offsets) {
     if (state != nullptr) PutOffsets(state->stream(), fields);
     return;
   }

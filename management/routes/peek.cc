@@ -10,12 +10,11 @@
 
 #include "amqp/properties.h"
 #include "base/text/utf8.h"
-#include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
 #include "management/json/queue_rows.h"
 #include "management/route.h"
 #include "management/routes/selected_messages.h"
-#include "operations/messages/stream_access.h"
+#include "operations/messages/stored_messages.h"
 
 namespace warren::management {
 namespace {
@@ -54,19 +53,25 @@ json::object DescribeContent(const amqp10::Amqp091Message& content) {
           {"payload_encoding", is_text ? "string" : "base64"}};
 }
 
-json::object Describe(uint64_t position, const replication::PeekedMessage& peeked,
-                      const broker::Message& stored) {
-  json::object row = DescribeContent(
-      {stored.exchange(), stored.routing_key(), stored.properties(), stored.body()});
-  row["position"] = position;
-  row["state"] = NameOf(peeked.message.state);
-  row["delivery_count"] = peeked.message.failed;
-  row["priority"] = peeked.message.priority;
+json::object Describe(const operations::StoredMessage& message) {
+  const amqp10::Amqp091Message& content = message.content;
+  if (const auto& place = message.in_stream) {
+    json::object row = place->unreadable > 0 ? json::object{{"unreadable", place->unreadable}}
+                                             : DescribeContent(content);
+    row["offset"] = place->offset.value();
+    row["timestamp"] = place->time.ms;
+    return row;
+  }
+  json::object row = DescribeContent(content);
+  row["position"] = message.position.value_or(0);
+  row["state"] = NameOf(message.in_queue->state);
+  row["delivery_count"] = message.in_queue->failed;
+  row["priority"] = message.in_queue->priority;
   row["fingerprint"] = nullptr;  // The message cannot be selected.
-  const auto decoded = amqp::Properties::Decode(stored.properties());
-  if (decoded.ok() && peeked.message.state == queue::MessageState::kReady) {
+  const auto decoded = amqp::Properties::Decode(content.properties);
+  if (decoded.ok() && message.in_queue->state == queue::MessageState::kReady) {
     row["fingerprint"] =
-        Text(Fingerprint(stored.exchange(), stored.routing_key(), *decoded, stored.body().view()));
+        Text(Fingerprint(content.exchange, content.routing_key, *decoded, content.body.view()));
   }
   return row;
 }
@@ -87,29 +92,6 @@ std::optional<stream::OffsetSpec> StartIn(const Request& request) {
   return stream::Offset(number);
 }
 
-HttpResponse PeekStream(const Context& context, const Request& request,
-                        const broker::QueuePointer& queue, uint64_t count) {
-  const std::optional<stream::OffsetSpec> start = StartIn(request);
-  if (!start) {
-    return BadRequest(
-        "give either offset (a number, first or last) or timestamp (in milliseconds)");
-  }
-  const base::MonotonicTime until = context.clock.Now() + kPeekTimeout;
-  JsonList messages;
-  const auto add = [&](const operations::StreamMessage& message) {
-    json::object row = message.unreadable > 0 ? json::object{{"unreadable", message.unreadable}}
-                                              : DescribeContent(message.content);
-    row["offset"] = message.offset.value();
-    row["timestamp"] = message.time.ms;
-    messages.Add(json::value(std::move(row)));
-    return --count > 0 && messages.bytes() < kShownBytesMax && context.clock.Now() < until;
-  };
-  const absl::Status status =
-      count == 0 ? absl::OkStatus()
-                 : operations::StreamAccess(&context.broker, queue).Read(*start, add);
-  return status.ok() ? std::move(messages).ToResponse() : Refused(status);
-}
-
 uint64_t NumberIn(const Request& request, const char* name, uint64_t otherwise) {
   uint64_t number = 0;
   return absl::SimpleAtoi(request.query.Get(name), &number) ? number : otherwise;
@@ -124,22 +106,23 @@ HttpResponse PeekMessages(const Context& context, const Request& request) {
         absl::StrCat("405 RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '",
                      queue->name, "' in vhost '", queue->vhost, "'"));
   }
-  const uint64_t first = std::max<uint64_t>(1, NumberIn(request, "first", 1));
-  const uint64_t count = std::min(NumberIn(request, "count", 20), kShownMax);
-  if (queue->traits().is_stream) return PeekStream(context, request, queue, count);
+  const operations::StoredMessages::Start start{
+      .position = std::max<uint64_t>(1, NumberIn(request, "first", 1)), .offset = StartIn(request)};
+  if (!start.offset && queue->traits().has_offsets) {
+    return BadRequest(
+        "give either offset (a number, first or last) or timestamp (in milliseconds)");
+  }
+  uint64_t count = std::min(NumberIn(request, "count", 20), kShownMax);
   const base::MonotonicTime until = context.clock.Now() + kPeekTimeout;
   JsonList messages;
-  for (uint64_t position = first;
-       position - first < count && messages.bytes() < kShownBytesMax && context.clock.Now() < until;
-       ++position) {
-    const auto peeked = context.broker.PeekQueue(*queue, position - 1);
-    if (peeked.status().code() == absl::StatusCode::kNotFound) break;
-    if (!peeked.ok()) return Refused(peeked.status());
-    const absl::StatusOr<broker::Message> stored = broker::Message::Parse(peeked->content);
-    if (!stored.ok()) return Refused(stored.status());
-    messages.Add(Describe(position, *peeked, *stored));
-  }
-  return std::move(messages).ToResponse();
+  const auto add = [&](const operations::StoredMessage& message) {
+    messages.Add(Describe(message));
+    return --count > 0 && messages.bytes() < kShownBytesMax && context.clock.Now() < until;
+  };
+  const absl::Status status =
+      count == 0 ? absl::OkStatus()
+                 : operations::StoredMessages::Open(&context.broker, queue)->Read(start, add);
+  return status.ok() ? std::move(messages).ToResponse() : Refused(status);
 }
 
 }  // namespace

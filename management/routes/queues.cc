@@ -106,7 +106,7 @@ HttpResponse GetQueue(const Context& context, const Request& request) {
       ++readers[each.channel().node()];
     }
     row["consumer_details"] = std::move(consumers);
-    if (queue->traits().is_stream) row["readers"] = json::object(readers.begin(), readers.end());
+    if (queue->traits().has_offsets) row["readers"] = json::object(readers.begin(), readers.end());
   }
   row["incoming"] = json::array();
   row["deliveries"] = json::array();

@@ -31,8 +31,8 @@
 #include "formats/stream/chunk.h"
 #include "operations/backup/holding_queues.h"
 #include "operations/backup/restore_additions.h"
-#include "operations/messages/batch_publisher.h"
 #include "operations/messages/queue_requests.h"
+#include "operations/messages/stored_messages.h"
 #include "queue/command_codec.h"
 #include "queue/machine/queue_image.h"
 #include "replication/protocol/versions.h"
@@ -131,7 +131,7 @@ class Restoring {
     }
     const queue::QueueConfig& config = queue_->config;
     reply_.set_deduplicates(config.deduplication.has_value());
-    reply_.set_is_stream(queue_->traits().is_stream);
+    reply_.set_stores_chunks(queue_->traits().stores_chunks);
     reply_.set_drops_oldest((config.max_length || config.max_length_bytes) &&
                             config.overflow == queue::Overflow::kDropHead);
   }
@@ -369,9 +369,9 @@ class Restoring {
   }
 
   // The first byte of a state is its version. Returns 0 if every cluster that restores can read it.
-  static uint32_t ProtocolNeededBy(std::string_view state, bool is_stream) {
+  static uint32_t ProtocolNeededBy(std::string_view state, bool stores_chunks) {
     const uint32_t version = state.empty() ? 0 : static_cast<uint8_t>(state.front());
-    if (is_stream) {
+    if (stores_chunks) {
       if (version >= broker::streams::kFourthVersion) return replication::kProtocolEras;
       return version == broker::streams::kThirdVersion ? replication::kProtocolMirroredQueues : 0;
     }
@@ -383,7 +383,7 @@ class Restoring {
   absl::Status CheckVersion(const standby::CopyCall& call) const {
     const uint32_t protocol = broker_.topology()->settings().protocol;
     const auto is_later = [&](const standby::RoundPiece& each) {
-      return protocol < ProtocolNeededBy(each.piece.state, reply_.is_stream());
+      return protocol < ProtocolNeededBy(each.piece.state, reply_.stores_chunks());
     };
     if (std::ranges::any_of(call.pieces, is_later))
       return absl::FailedPreconditionError(
@@ -411,7 +411,7 @@ class Restoring {
       return absl::UnavailableError(answer.status().message());
     }
     if (!answer.ok() && !absl::IsInvalidArgument(answer.status())) return answer.status();
-    if (reply_.drops_oldest() && !reply_.is_stream())
+    if (reply_.drops_oldest() && !reply_.stores_chunks())
       WARREN_RETURN_IF_ERROR(ConfigureLengthLimits());
     taken_over_ = queue_->group;
     reply_.set_state(RestoreReply::STATE_RESTORED);
@@ -423,75 +423,50 @@ class Restoring {
     if (queue_ == nullptr || queue_->copy_of)
       return absl::FailedPreconditionError("it was deleted during the restore");
     const std::string producer = absl::StrCat("restore-", absl::Hex(IdOfRestore(step_.restore())));
-    return queue_->traits().is_stream ? AppendToStream(producer) : AppendToQueue(producer);
-  }
-
-  // No batch is larger than the producer's window, and none follows one that has failed. So a
-  // sequence below the window has been stored.
-  absl::Status AppendToQueue(const std::string& name) {
-    const base::Bytes producer = broker::ProducerId(broker::ProducerOwner(), name);
     const bool takes_letters =  // With another reason, a retry loop would look like a cycle.
         broker::IsWaitingQueue(*queue_) &&
         broker_.topology()->settings().protocol >= replication::kProtocolTenants;
-    std::vector<BatchPublisher::Copy> copies;
+    std::vector<SavedMessage> saved;
     for (const AppendedMessages::Message& each : step_.append().messages()) {
-      const base::Bytes content = base::Bytes::Copy(each.content());
-      WARREN_RETURN_IF_ERROR(broker::Message::Parse(content).status());
-      queue::NewMessage message;
-      if (each.has_priority()) message.priority = static_cast<queue::Priority>(each.priority());
-      if (each.has_ttl_us()) message.ttl = std::min(each.ttl_us(), queue::kCommandOrdinalMax);
-      message.delay = std::min(each.delay_us(), queue::kCommandOrdinalMax);
+      WARREN_ASSIGN_OR_RETURN(queue::NewMessage message, AttributesOf(each));
       if (takes_letters && message.delay == 0) message.death = queue::DeathReason::kRejected;
-      message.size = each.size();
-      message.persistent = each.persistent();
-      if (each.deduplication_id().size() > queue::kDeduplicationIdBytesMax)
-        return absl::DataLossError("a deduplication id is too long");
-      message.deduplication_id = base::Bytes::Copy(each.deduplication_id());
-      message.producer = {.producer = producer,
-                          .sequence = std::min(each.sequence(), queue::kCommandOrdinalMax)};
-      copies.push_back({std::move(message), base::BytesChain(content)});
-      if (copies.size() < queue_->config.producers.window) continue;
-      WARREN_RETURN_IF_ERROR(
-          Check(BatchPublisher(&broker_).Publish(queue_, std::exchange(copies, {}))));
+      saved.push_back({each.sequence(), std::move(message), base::Bytes::Copy(each.content())});
     }
-    return Check(BatchPublisher(&broker_).Publish(queue_, std::move(copies)));
+    WARREN_ASSIGN_OR_RETURN(
+        const std::optional<queue::Refusal> refusal,
+        StoredMessages::Open(&broker_, queue_)->Append(producer, std::move(saved)));
+    return refusal ? StatusOfRefusal(*refusal) : absl::OkStatus();
   }
 
-  absl::Status AppendToStream(const std::string& reference) {
-    std::vector<broker::StreamHandle::NewEntry> entries;
-    for (const AppendedMessages::Message& chunk : step_.append().messages()) {
-      stream::EntryReader reader(chunk.content());
-      uint64_t id = chunk.sequence();
-      while (const std::optional<stream::Entry> entry = reader.Next()) {
-        if (!stream::IsAcceptable(*entry)) return absl::DataLossError("a chunk is invalid");
-        entries.push_back(
-            {.entry = *entry, .reference = reference, .id = stream::PublishingId(id)});
-        id += entry->records();
-      }
-    }
-    return Check(BatchPublisher(&broker_).Append(queue_, entries));
+  static absl::StatusOr<queue::NewMessage> AttributesOf(const AppendedMessages::Message& saved) {
+    if (saved.deduplication_id().size() > queue::kDeduplicationIdBytesMax)
+      return absl::DataLossError("a deduplication id is too long");
+    queue::NewMessage message;
+    if (saved.has_priority()) message.priority = static_cast<queue::Priority>(saved.priority());
+    if (saved.has_ttl_us()) message.ttl = std::min(saved.ttl_us(), queue::kCommandOrdinalMax);
+    message.delay = std::min(saved.delay_us(), queue::kCommandOrdinalMax);
+    message.size = saved.size();
+    message.persistent = saved.persistent();
+    message.deduplication_id = base::Bytes::Copy(saved.deduplication_id());
+    return message;
   }
 
-  static absl::Status Check(const std::vector<BatchPublisher::Outcome>& outcomes) {
-    for (const BatchPublisher::Outcome& outcome : outcomes) {
-      if (outcome.kind == replication::PublishOutcome::Kind::kConfirmed) continue;
-      switch (outcome.reason) {
-        case queue::Refusal::kSequenceTooOld:
-          continue;
-        case queue::Refusal::kLength:
-          return absl::FailedPreconditionError("it is full; make room, and repeat the command");
-        case queue::Refusal::kProducerFenced:
-        case queue::Refusal::kProducerExpired:
-          return absl::FailedPreconditionError(
-              "this restore has appended to it too long ago to avoid duplicates; use --as");
-        case queue::Refusal::kTooManyProducers:
-          return absl::FailedPreconditionError("it has reached its limit of producers; use --as");
-        case queue::Refusal::kNone:
-        case queue::Refusal::kRemoved:
-          return absl::UnavailableError("it does not answer; repeat the command later");
-      }
+  static absl::Status StatusOfRefusal(queue::Refusal reason) {
+    switch (reason) {
+      case queue::Refusal::kLength:
+        return absl::FailedPreconditionError("it is full; make room, and repeat the command");
+      case queue::Refusal::kProducerFenced:
+      case queue::Refusal::kProducerExpired:
+        return absl::FailedPreconditionError(
+            "this restore has appended to it too long ago to avoid duplicates; use --as");
+      case queue::Refusal::kTooManyProducers:
+        return absl::FailedPreconditionError("it has reached its limit of producers; use --as");
+      case queue::Refusal::kSequenceTooOld:
+      case queue::Refusal::kNone:
+      case queue::Refusal::kRemoved:
+        break;
     }
-    return absl::OkStatus();
+    return absl::UnavailableError("it does not answer; repeat the command later");
   }
 
   const Context& context_;

@@ -47,12 +47,12 @@ void Visit(const replication::Group& group, const PlannedChange& change,
            std::vector<Original>* originals, Report* report) {
   const broker::QueueMachineType* const type = broker::FindTypeOf(group);
   if (type == nullptr || !group.leads()) return;
-  const bool is_stream = type->kind == broker::kStreamKind;
+  const bool has_retention = type->kind == broker::kStreamKind;
   if (change.config && broker::IsCopy(type->kind))
     return;  // It has the configuration of its source.
-  if (change.config && change.config->stream.has_value() != is_stream) return;
+  if (change.config && change.config->stream.has_value() != has_retention) return;
   uint64_t messages = AllMessages(type->counts(*group.machine()));
-  if (change.config && is_stream) {
+  if (change.config && has_retention) {
     const auto& replica = static_cast<const broker::streams::Replica&>(*group.machine());
     messages = LostByRetention(replica.machine(), group.Clock(), *change.config);
   } else if (change.config && (messages > 0 || change.config->expires)) {

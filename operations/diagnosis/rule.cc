@@ -126,7 +126,7 @@ bool Grows(std::span<const uint64_t> samples) {
 bool IsMeantToWait(const ObservedQueue& queue) {
   using State = reports::Recent::Queue;
   const cluster::Queue& record = *queue.record;
-  if (record.traits().is_stream || record.arguments.Find("x-internal-purpose")) return true;
+  if (record.traits().keeps_delivered || record.arguments.Find("x-internal-purpose")) return true;
   if (!queue.state || queue.state->consumers() > 0) return false;
   if (queue.is_link_source || queue.state->head() == State::HEAD_DEAD_LETTER) return true;
   // The other signs also fit queues for work, but those have had consumers.

@@ -69,4 +69,13 @@ void BatchPublisher::OnOutcome(broker::QueueHandle&, broker::PublishTicket first
   changed_.notify_all();
 }
 
+std::optional<queue::Refusal> FirstRefusal(const std::vector<BatchPublisher::Outcome>& outcomes) {
+  for (const auto& [kind, reason] : outcomes) {
+    if (kind != replication::PublishOutcome::Kind::kConfirmed &&
+        reason != queue::Refusal::kSequenceTooOld)
+      return reason;
+  }
+  return std::nullopt;
+}
+
 }  // namespace warren::operations

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "broker/broker.h"
@@ -61,5 +62,8 @@ class BatchPublisher final : private broker::QueuePublisher {
   std::vector<Outcome> outcomes_;
   size_t undecided_ = 0;
 };
+
+// Returns the reason of the first message that is neither confirmed nor stored before.
+std::optional<queue::Refusal> FirstRefusal(const std::vector<BatchPublisher::Outcome>& outcomes);
 
 }  // namespace warren::operations

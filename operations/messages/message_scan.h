@@ -10,6 +10,7 @@
 
 #include "amqp/properties.h"
 #include "operations/context/context.h"
+#include "operations/messages/stored_messages.h"
 
 namespace warren::operations {
 
@@ -22,7 +23,7 @@ struct ScannedMessage {
 };
 
 // One for each request: the limits apply to all its queues together. Borrows the context.
-class MessageScan {
+class MessageScan final : private ScanBudget {
  public:
   static constexpr uint64_t kMessagesMax = 100'000;
   static constexpr uint64_t kBytesMax = uint64_t{256} << 20;
@@ -31,19 +32,16 @@ class MessageScan {
   explicit MessageScan(const Context& context)
       : context_(context), until_(context.clock.Now() + kTimeMax) {}
 
-  // Visits the ready and the unacknowledged messages once each, in no particular order, until
-  // `visit` returns false or a limit is reached. Of a long queue, it visits those near the head.
-  // Returns whether the queue has no other messages, such as delayed ones. A message that returns
-  // to the queue meanwhile can be missed.
+  // See StoredMessages::Scan().
   using VisitFn = absl::FunctionRef<bool(const ScannedMessage&)>;
   absl::StatusOr<bool> Visit(const broker::QueuePointer& queue, VisitFn visit);
 
-  bool IsOver() const;  // A limit is reached, or the caller has gone.
+  bool IsOver() const override;  // A limit is reached, or the caller has gone.
   uint64_t scanned() const { return scanned_; }
 
  private:
-  class QueueReader;
-  absl::StatusOr<bool> VisitStream(const broker::QueuePointer& queue, VisitFn visit);
+  uint64_t MessagesLeft(uint64_t bytes_each) const override;
+  void CountBytes(uint64_t bytes) override { bytes_ += bytes; }
 
   const Context& context_;
   const base::MonotonicTime until_;

@@ -11,20 +11,19 @@
 namespace warren::operations {
 namespace {
 
-constexpr absl::Duration kLeaderTimeout = absl::Seconds(5);
-
 // Returns the replies in the order of the questions, or none if the shard does not answer.
 std::vector<replication::Reply> AskLeader(broker::Broker& broker, const cluster::Queue& queue,
-                                          std::vector<replication::Question> questions) {
-  struct Shared {
+                                          std::vector<replication::Question> questions,
+                                          absl::Duration timeout = kLeaderTimeout) {
+  struct Gathered {
     std::vector<replication::Reply> replies;
     size_t answered = 0;
     base::Notification done;
   };
   if (questions.empty()) return {};
-  const auto shared = std::make_shared<Shared>();
-  shared->replies.resize(questions.size());
-  absl::Duration timeout = kLeaderTimeout;
+  const auto gathered = std::make_shared<Gathered>();
+  gathered->replies.resize(questions.size());
+  base::Awaited<> all;
   broker.node().Do(broker.node().ShardOfGroup(queue.group), [&](replication::Shard& shard) {
     timeout *= shard.timeout_factor();
     for (size_t i = 0; i < questions.size(); ++i) {
@@ -67,16 +66,19 @@ absl::StatusOr<std::vector<queue::MessageView>> ListQueueMessages(
 }
 
 absl::StatusOr<PeekedMessages> PeekPlaces(broker::Broker& broker, const cluster::Queue& queue,
-                                          const std::vector<uint64_t>& places) {
+                                          const std::vector<uint64_t>& places,
+                                          absl::Duration timeout) {
   std::vector<replication::Question> questions;
   questions.reserve(places.size());
   for (const uint64_t place : places) questions.emplace_back(replication::PeekMessage{place});
   PeekedMessages messages;
-  for (replication::Reply& reply : AskLeader(broker, queue, std::move(questions))) {
+  for (replication::Reply& reply : AskLeader(broker, queue, std::move(questions), timeout)) {
     if (auto* const peeked = std::get_if<replication::PeekedMessage>(&reply.answer)) {
       messages.emplace_back(std::move(*peeked));
     } else if (reply.code == absl::StatusCode::kNotFound) {
       messages.emplace_back();
+    } else if (reply.code != absl::StatusCode::kDeadlineExceeded) {
+      return absl::Status(reply.code, reply.text);
     }
   }
   if (messages.size() < places.size()) return QueueDoesNotAnswer(queue);

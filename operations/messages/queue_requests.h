@@ -4,11 +4,14 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 #include "broker/broker.h"
 #include "replication/protocol/message.h"
 
 namespace warren::operations {
+
+inline constexpr absl::Duration kLeaderTimeout = absl::Seconds(5);  // Times the timeout factor.
 
 // These functions wait at most five seconds, and then return UNAVAILABLE. They require a queue that
 // is not a stream.
@@ -21,7 +24,8 @@ absl::StatusOr<std::vector<queue::MessageView>> ListQueueMessages(
 // Requests all places at the same time. The results have their order; nullopt: no message is there.
 using PeekedMessages = std::vector<std::optional<replication::PeekedMessage>>;
 absl::StatusOr<PeekedMessages> PeekPlaces(broker::Broker& broker, const cluster::Queue& queue,
-                                          const std::vector<uint64_t>& places);
+                                          const std::vector<uint64_t>& places,
+                                          absl::Duration timeout = kLeaderTimeout);
 
 absl::Status QueueDoesNotAnswer(const cluster::Queue& queue);
 

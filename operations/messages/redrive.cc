@@ -273,8 +273,8 @@ class Redriver {
       obstacle = known->second;
     } else if (!context_.FindQueue(queue_->vhost, source, &target).ok()) {
       obstacle = kIsMissing;
-    } else if ((target->traits().is_stream && !target_) || target->group == queue_->group) {
-      obstacle = target->traits().is_stream ? kIsStream : kIsSelf;
+    } else if ((target->traits().keeps_delivered && !target_) || target->group == queue_->group) {
+      obstacle = target->traits().keeps_delivered ? kIsStream : kIsSelf;
     }
     if (obstacle != nullptr) return Obstruct(source, obstacle, letters.size());
     const absl::StatusOr<size_t> room = CountFitting(*target, letters);
@@ -289,7 +289,7 @@ class Redriver {
                                       const std::vector<Letter>& letters) const {
     // Moved messages are newer than those of the target, and may replace them as published ones do.
     if (target_ &&
-        (target.traits().is_stream || target.config.overflow == queue::Overflow::kDropHead))
+        (target.traits().keeps_delivered || target.config.overflow == queue::Overflow::kDropHead))
       return letters.size();
     WARREN_ASSIGN_OR_RETURN(const auto stats, GetQueueStats(context_.broker, target));
     uint64_t messages = stats.counts.ready + stats.counts.dead_letters;
@@ -397,7 +397,7 @@ absl::Status Redrive(const Context& context, const api::RedriveRequest& request,
   }
   WARREN_ASSIGN_OR_RETURN(broker::QueuePointer queue,
                           FindSharedQueue(context, request.vhost(), request.queue()));
-  if (queue->traits().is_stream) {
+  if (queue->traits().keeps_delivered) {
     return absl::FailedPreconditionError(absl::StrCat(
         "'", queue->name, "' is a stream, from which no message can be removed; use a shovel"));
   }

@@ -16,30 +16,6 @@ using broker::StreamHandle;
 
 constexpr absl::Duration kStreamTimeout = absl::Seconds(10);
 
-// Visits the messages of the chunk from the offset `from` on. Returns false if `visit` does.
-bool VisitChunk(const broker::StreamChunk& chunk, stream::Offset from, const std::string& name,
-                absl::FunctionRef<bool(const StreamMessage&)> visit) {
-  amqp10::ToAmqp091 converter;
-  const stream::Timestamp time = chunk.header.timestamp;
-  stream::Offset next = std::max(from, chunk.header.first_offset);
-  const auto skip_to = [&](stream::Offset offset) {
-    return offset <= next || visit({.offset = next, .time = time, .unreadable = offset - next});
-  };
-  stream::RecordReader records(chunk.header.first_offset, chunk.data.view());
-  while (const std::optional<stream::Record> record = records.Next()) {
-    if (record->offset < next) continue;
-    if (!skip_to(record->offset)) return false;
-    const base::Bytes encoded = base::Bytes::Copy(record->message);
-    const StreamMessage message{
-        .offset = record->offset,
-        .time = time,
-        .content = converter.Convert(encoded, {.default_routing_key = name})};
-    if (!visit(message)) return false;
-    next = record->offset + 1;
-  }
-  return skip_to(chunk.header.next_offset());
-}
-
 }  // namespace
 
 template <typename T>
@@ -199,15 +175,6 @@ absl::Status StreamAccess::StoreOffset(const std::string& reference, stream::Off
   return absl::FailedPreconditionError(absl::StrCat("stream '", queue_->name,
                                                     "' has another offset for '", reference,
                                                     "'; stop its consumers and try again"));
-}
-
-absl::Status StreamAccess::Read(const stream::OffsetSpec& start,
-                                absl::FunctionRef<bool(const StreamMessage&)> visit) {
-  const auto* const exact = std::get_if<stream::Offset>(&start);
-  const stream::Offset from = exact == nullptr ? stream::Offset() : *exact;
-  return ReadChunks(start, [&](const broker::StreamChunk& chunk) {
-    return VisitChunk(chunk, from, queue_->name, visit);
-  });
 }
 
 absl::Status StreamAccess::ReadChunks(const stream::OffsetSpec& start,

@@ -12,19 +12,8 @@
 
 #include "broker/broker.h"
 #include "broker/ports/stream_handle.h"
-#include "formats/amqp10/conversion/to_amqp091.h"
 
 namespace warren::operations {
-
-// A message as a client of AMQP 0-9-1 gets it, but without the header x-stream-offset.
-struct StreamMessage {
-  stream::Offset offset = {};
-  stream::Timestamp time = {};  // Of its chunk.
-  // If not 0, this many messages from `offset` on are in compressed or malformed sub-batches, and
-  // `content` is empty.
-  uint64_t unreadable = 0;
-  amqp10::Amqp091Message content = {};
-};
 
 // Functions return NOT_FOUND if the stream was deleted, and UNAVAILABLE if it does not answer
 // within ten seconds.
@@ -49,11 +38,8 @@ class StreamAccess {
   // Returns when the stream has stored it. Requires: see StreamHandle::StoreOffset().
   absl::Status StoreOffset(const std::string& reference, stream::Offset offset);
 
-  // Visits the messages from `start` on that the stream has now, until `visit` returns false. Holds
-  // one chunk at a time. Meanwhile, the stream counts one more consumer.
-  absl::Status Read(const stream::OffsetSpec& start,
-                    absl::FunctionRef<bool(const StreamMessage&)> visit);
-  // Like Read(). The first chunk may begin before `start`.
+  // Visits the chunks from `start` on that the stream has now, until `visit` returns false. The
+  // first one may begin before `start`. Meanwhile, the stream counts one more consumer.
   absl::Status ReadChunks(const stream::OffsetSpec& start,
                           absl::FunctionRef<bool(const broker::StreamChunk&)> visit);
 

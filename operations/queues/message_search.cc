@@ -33,11 +33,11 @@ std::vector<QueueToSearch> QueuesToSearch(const Context& context, const std::str
   view->ForEachQueue([&](const broker::QueuePointer& queue) {
     const reports::QueueState* const state = figures.StateOf(*queue);
     const uint64_t messages = state == nullptr ? 0 : state->messages() + state->delayed();
-    if (state != nullptr && messages == 0 && !queue->traits().is_stream) return;
+    if (state != nullptr && messages == 0 && !queue->traits().keeps_delivered) return;
     queues.push_back({.queue = queue, .is_available = state != nullptr, .messages = messages});
   });
   std::ranges::sort(queues, {}, [](const QueueToSearch& each) {
-    return std::tuple<bool, uint64_t, std::string_view>(each.queue->traits().is_stream,
+    return std::tuple<bool, uint64_t, std::string_view>(each.queue->traits().keeps_delivered,
                                                         each.messages, each.queue->name);
   });
   return queues;

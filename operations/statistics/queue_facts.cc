@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/messages/message.h"
+#include "operations/messages/queue_requests.h"
 
 namespace warren::operations {
 
@@ -26,10 +27,10 @@ std::optional<double> ConsumerCapacity(const broker::QueueRow& row, const Sample
 std::optional<HeadMessage> ReadHead(broker::Broker* broker, const cluster::Queue& queue,
                                     uint64_t ready, uint64_t ready_bytes) {
   constexpr uint64_t kMeanBytesMax = 1 << 20;
-  if (ready == 0 || ready_bytes / ready > kMeanBytesMax || queue.traits().is_stream)
+  if (ready == 0 || ready_bytes / ready > kMeanBytesMax || queue.traits().keeps_delivered)
     return std::nullopt;
-  const absl::StatusOr<replication::PeekedMessage> peeked = broker->PeekQueue(queue, 0);
-  if (!peeked.ok() || peeked->message.state != queue::MessageState::kReady) return std::nullopt;
+  const auto peeked = PeekPlaces(*broker, queue, {0}).value_or(PeekedMessages(1)).front();
+  if (!peeked || peeked->message.state != queue::MessageState::kReady) return std::nullopt;
   const absl::StatusOr<broker::Message> message = broker::Message::Parse(peeked->content);
   if (!message.ok()) return std::nullopt;
   return HeadMessage{.properties = message->DecodeProperties(),

@@ -19,7 +19,7 @@ bool HasStreams(const broker::Topology& topology) {
   bool found = false;
   topology.ForEachVhost([&found](const broker::VhostView& vhost) {
     vhost.ForEachQueue(
-        [&found](const broker::QueuePointer& queue) { found |= queue->traits().is_stream; });
+        [&found](const broker::QueuePointer& queue) { found |= queue->traits().has_offsets; });
   });
   return found;
 }
@@ -33,7 +33,7 @@ std::map<cluster::GroupId, SlowestConsumer> FindSlowestConsumers(broker::Broker*
         row.next_offset ? topology->FindVhost(row.vhost) : nullptr;
     const broker::QueuePointer* const queue =
         view == nullptr ? nullptr : view->FindQueue(row.queue);
-    if (queue == nullptr || !(*queue)->traits().is_stream) continue;
+    if (queue == nullptr || !(*queue)->traits().has_offsets) continue;
     SlowestConsumer& known =
         slowest.try_emplace((*queue)->group, SlowestConsumer{*queue}).first->second;
     known.next = std::min(known.next, *row.next_offset);

@@ -85,9 +85,9 @@ bool MayDrop(const Options& options) {
 }
 
 absl::Status SetProtocol(const RawOptions& raw, Options* options) {
-  const auto is_stream = [](const std::string& uri) { return AsAmqpUri(uri).has_value(); };
-  if (std::ranges::none_of(options->uris, is_stream)) return absl::OkStatus();
-  if (!std::ranges::all_of(options->uris, is_stream)) {
+  const auto has_stream_scheme = [](const std::string& uri) { return AsAmqpUri(uri).has_value(); };
+  if (std::ranges::none_of(options->uris, has_stream_scheme)) return absl::OkStatus();
+  if (!std::ranges::all_of(options->uris, has_stream_scheme)) {
     return absl::InvalidArgumentError("all URIs must have the same protocol");
   }
   if (options->sink || options->auto_ack || options->prefetch > 0 || options->multi_ack_every > 1 ||

@@ -22,7 +22,7 @@ std::string EncodeImage(const standby::CopyImage& image) {
 
 CopyReplica::CopyReplica(GroupKind kind, replication::Group* group, base::Logger logger,
                          standby::PlantedBug bug, std::function<uint64_t()> disk_room)
-    : is_stream_(kind == kStreamCopyKind),
+    : stores_chunks_(kind == kStreamCopyKind),
       group_(group),
       logger_(std::move(logger)),
       bug_(bug),
@@ -30,7 +30,7 @@ CopyReplica::CopyReplica(GroupKind kind, replication::Group* group, base::Logger
       log_(NewMachine(), bug) {}
 
 std::unique_ptr<standby::CopiedMachine> CopyReplica::NewMachine() const {
-  if (is_stream_) return std::make_unique<streams::CopiedStream>();
+  if (stores_chunks_) return std::make_unique<streams::CopiedStream>();
   return std::make_unique<standby::CopiedQueue>(bug_);
 }
 
@@ -75,7 +75,7 @@ absl::Status CopyReplica::Execute(const standby::CopyRecord& record, Index index
   log_.TakeOver(call.release, *call.take_over, index);
   // The former queue of the other site needs the map, to stay as the copy.
   const bool has_legacy = call.take_over->is_planned && !log_.has_own_state();
-  group_->Become(is_stream_ ? kStreamKind : GroupKind::kQueue, machine().State(),
+  group_->Become(stores_chunks_ ? kStreamKind : GroupKind::kQueue, machine().State(),
                  has_legacy ? standby::Encode(log_.map()).Flatten() : base::Bytes());
   return absl::OkStatus();
 }
@@ -97,7 +97,7 @@ base::IntervalSet CopyReplica::DropUnneeded() {
   base::IntervalSet own = log_.map().own;
   for (const standby::LooseEntry& each : log_.loose()) own.Insert(each.index.value());
   if (log_.has_own_state()) own.UnionWith(machine().Live(copy().own_through()));
-  if (!is_stream_) return own;
+  if (!stores_chunks_) return own;
   // Readers of a stream need the records between its chunks, also up to chunks that are to come.
   std::optional<Index> tail = log_.map().AtOrAfter(copy().applied() + 1);
   if (!tail && !log_.loose().empty()) tail = log_.loose().front().index;

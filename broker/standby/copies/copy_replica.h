@@ -101,7 +101,7 @@ class CopyReplica final : public replication::StateMachine {
   void ScanSalvage(std::unique_ptr<SalvageRead> work);
   void ReadSalvage(std::unique_ptr<SalvageRead> work);
 
-  const bool is_stream_;
+  const bool stores_chunks_;
   replication::Group* const group_;
   const base::Logger logger_;
   const standby::PlantedBug bug_;

@@ -101,7 +101,7 @@ void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& qu
   };
   if (std::holds_alternative<replication::GetStats>(question))
     return answer(replication::QueueStats{GetCounts(), {}});
-  if (!is_stream_) {
+  if (!stores_chunks_) {
     const queue::Machine& machine =
         static_cast<const standby::CopiedQueue&>(log_.machine()).machine();
     if (const auto* const peek = std::get_if<replication::PeekMessage>(&question))
@@ -185,7 +185,7 @@ void CopyReplica::Start(Waiting waiting) {
 // The log gets only the lower round, so the other replicas need not know the reason. Reading a
 // stream removes nothing.
 void CopyReplica::KeepRemovals(standby::CopyCall* call) {
-  if (is_stream_) return;
+  if (stores_chunks_) return;
   const auto& queue = static_cast<const standby::CopiedQueue&>(machine());
   const standby::Round round = copy().RoundBeforeRemovals(
       call->release, [&queue](const raft::Entry& entry) { return queue.MayPassOn(entry); });
@@ -254,7 +254,7 @@ absl::StatusOr<Index> CopyReplica::ProposeEntry(const replication::SealedPayload
 void CopyReplica::Answer(const Proposed& call, const absl::Status& status) {
   if (!status.ok()) return call.asker.Refuse(group_, status.code(), std::string(status.message()));
   // The map keeps consumed entries until the next snapshot.
-  const bool is_empty = !is_stream_ && machine().LiveBytes() == 0 && copy().ahead().empty();
+  const bool is_empty = !stores_chunks_ && machine().LiveBytes() == 0 && copy().ahead().empty();
   const bool may_count = group_->protocol() >= replication::kProtocolUpgradingMachines;
   standby::CopyAnswer answer{.position = copy().position(),
                              .applied = copy().applied(),

@@ -49,7 +49,7 @@ void CopyReplica::StartSalvage(const Asker& asker, const standby::SalvageRequest
       return asker.Refuse(group_, status.code(), std::string(status.message()));
     salvage = std::make_shared<Salvage>(
         copy(), clone.get(), copy().SalvagesOwnState() ? log_.MapOfOwnState() : log_.map(),
-        is_stream_);
+        stores_chunks_);
   }
   // More pages will follow, or the caller may repeat a request whose scan takes long.
   if (request.bytes_max > 0 || salvage->NextToScan()) salvage_ = salvage;

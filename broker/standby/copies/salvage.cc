@@ -12,8 +12,8 @@
 namespace warren::broker {
 
 Salvage::Salvage(standby::Copy copy, standby::CopiedMachine* machine, standby::IndexMap map,
-                 bool is_stream)
-    : is_stream_(is_stream), map_(std::move(map)) {
+                 bool stores_chunks)
+    : stores_chunks_(stores_chunks), map_(std::move(map)) {
   base::IntervalSet wanted = copy.SalvagesOwnState() ? base::IntervalSet() : copy.ahead();
   const raft::Index last = copy.Salvage(machine);
   wanted.EraseRange(0, copy.kept().value());
@@ -24,7 +24,7 @@ Salvage::Salvage(standby::Copy copy, standby::CopiedMachine* machine, standby::I
                  ? map_.AtOrBefore(raft::Index(*first_to_scan - 1)).value_or(raft::Index())
                  : raft::Index(map_.own.Last().value_or(0));
   if (last == raft::Index()) return;
-  if (is_stream) {
+  if (stores_chunks) {
     const streams::Machine& stream = static_cast<streams::CopiedStream*>(machine)->machine();
     last_sequence_ = stream.segments().end().offset.value();
     return;
@@ -51,7 +51,7 @@ absl::Status Salvage::Scan(std::span<const raft::Entry> entries) {
 }
 
 absl::Status Salvage::AddContents(raft::Index source, const raft::Entry& entry) {
-  if (is_stream_) {
+  if (stores_chunks_) {
     if (const auto head = streams::Decode<streams::RecordHead>(entry.payload))
       last_sequence_ = std::max(last_sequence_, head->offset.value() + head->content.records);
     return absl::OkStatus();
@@ -74,7 +74,7 @@ absl::Status Salvage::AddContents(raft::Index source, const raft::Entry& entry) 
 
 absl::Status Salvage::Read(raft::Index source, const base::Bytes& payload, raft::LogTime now,
                            std::vector<standby::ReturnedMessage>* to) const {
-  if (is_stream_) {
+  if (stores_chunks_) {
     const auto head = streams::Decode<streams::RecordHead>(payload);
     // The map of a former stream also has the entries between its chunks.
     if (!head || head->content.records == 0) return absl::OkStatus();

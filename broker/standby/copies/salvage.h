@@ -25,7 +25,7 @@ class Salvage {
  public:
   // `machine` has the state of the copy's machine, and is changed.
   Salvage(standby::Copy copy, standby::CopiedMachine* machine, standby::IndexMap map,
-          bool is_stream);
+          bool stores_chunks);
 
   const standby::IndexMap& map() const { return map_; }  // Only the entries with such messages.
   std::optional<raft::Index> NextToScan() const;         // In the copy's own log.
@@ -41,7 +41,7 @@ class Salvage {
  private:
   absl::Status AddContents(raft::Index source, const raft::Entry& entry);
 
-  bool is_stream_;
+  bool stores_chunks_;
   standby::IndexMap map_;
   raft::Index scanned_;  // The messages of the own entries up to this one are known.
   std::vector<standby::KeptMessage> messages_;  // Of a queue, in the order of their positions.

@@ -191,7 +191,7 @@ std::string FlowFollower::WhyFull(const cluster::Queue& copy) const {
 
 // A stream keeps its messages anyway, so its pieces must not spend the budget.
 bool FlowFollower::KeepsRemovals(GroupId source, const cluster::Queue& copy) const {
-  return !copy.traits().is_stream && context_.LacksOtherQueue(source) &&
+  return !copy.traits().keeps_delivered && context_.LacksOtherQueue(source) &&
          !removals_.IsSpent(context_.shard->Now()) && WhyFull(copy).empty();
 }
 

@@ -158,7 +158,7 @@ void SiteHost::TakeOver() {
 // A take-over raises the limits of such a queue; see standby::PlanTakeOver(). If the leader changes
 // meanwhile, the QueueReconciler lowers them.
 void SiteHost::WatchLimits(const cluster::Queue& queue) {
-  if (queue.config.overflow != queue::Overflow::kDropHead || queue.traits().is_stream ||
+  if (queue.config.overflow != queue::Overflow::kDropHead || queue.traits().keeps_delivered ||
       (!queue.config.max_length && !queue.config.max_length_bytes))
     return;
   if (queue.copy_of) limited_copies_.insert(queue.group);

@@ -34,15 +34,16 @@ standby::History HistoryIn(std::string_view bytes) {
   return standby::History::Decode(bytes).value_or(standby::History());
 }
 
-const char* WhyNoTarget(const cluster::Queue& queue, bool is_stream) {
+const char* WhyNoTarget(const cluster::Queue& queue, bool stores_chunks) {
   if (queue.copy_of) return "it is not ready, because of a restore or a promotion";
   if (!queue.is_on_disk() && !queue.is_mirrored()) return "it is not durable now; delete it";
-  return queue.traits().is_stream == is_stream ? nullptr : "it has another type now; delete it";
+  return queue.traits().stores_chunks == stores_chunks ? nullptr
+                                                       : "it has another type now; delete it";
 }
 
 bool DropsOldest(const cluster::Queue& queue) {
   const queue::QueueConfig& config = queue.config;
-  return !queue.traits().is_stream && config.overflow == queue::Overflow::kDropHead &&
+  return !queue.traits().keeps_delivered && config.overflow == queue::Overflow::kDropHead &&
          (config.max_length || config.max_length_bytes);
 }
 
@@ -184,7 +185,7 @@ void RequestServer::Append(standby::AppendReturned request, SiteResultFn done) {
 
 void RequestServer::Publish(const cluster::Shared<cluster::Queue>& queue,
                             standby::AppendReturned request, SiteResultFn done) {
-  if (const char* const why = WhyNoTarget(*queue, request.is_stream))
+  if (const char* const why = WhyNoTarget(*queue, request.stores_chunks))
     return done(absl::FailedPreconditionError(absl::StrCat("at the active site, ", why)));
   MarkDeadLetters(*queue, context_.state().settings().protocol, &request);
   const auto start = [this, queue](standby::AppendReturned part, SiteResultFn then) {

@@ -54,7 +54,7 @@ absl::Status ReturnedPublisher::Prepare() {
     if (std::max({sequence, message.delay, message.ttl.value_or(0)}) > queue::kCommandOrdinalMax ||
         message.deduplication_id.size() > queue::kDeduplicationIdBytesMax)
       return absl::InvalidArgumentError("a message is invalid");
-    if (!request_.is_stream) {
+    if (!request_.stores_chunks) {
       if (const auto parsed = Message::Parse(content); !parsed.ok()) return parsed.status();
       message.producer = {.producer = producer, .sequence = sequence};
       continue;
@@ -69,7 +69,7 @@ absl::Status ReturnedPublisher::Prepare() {
                           .chunk_filter = filter.view()});
     }
   }
-  count_ = request_.is_stream ? entries_.size() : request_.messages.size();
+  count_ = request_.stores_chunks ? entries_.size() : request_.messages.size();
   return absl::OkStatus();
 }
 
@@ -87,7 +87,7 @@ void ReturnedPublisher::OnRoom(QueueHandle&) {
 
 bool ReturnedPublisher::Send(size_t number) {
   const PublishTicket ticket(number + 1);
-  if (!request_.is_stream) {
+  if (!request_.stores_chunks) {
     const standby::ReturnedMessage& next = request_.messages[number];
     return target_->Publish(this, ticket, queue::NewMessage(next.message),
                             base::BytesChain(next.content));

@@ -329,7 +329,7 @@ void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) 
       .declaration = base::Bytes::Adopt(cluster::EncodeCommand(declaration)),
       .producer = absl::StrCat("return-", absl::Hex(record.since.value()), "-",
                                work->copy->group.value(), "-", work->after().value()),
-      .is_stream = work->copy->traits().is_stream,
+      .stores_chunks = work->copy->traits().stores_chunks,
       .waits_for_standby = !record.LacksRoom(),
       .messages = std::move(page.first)};
   auto on_result = [this, work,

@@ -39,9 +39,9 @@ absl::StatusOr<std::string> DescribeRemaining(const Migration& migration, Zeros 
   for (const OldQueue& queue : queues) {
     const std::string name = Describe("queue", queue.vhost, queue.name);
     const bool copies_streams = !migration.old().stream_uris().empty();
-    const bool is_linked = here.contains({queue.vhost, queue.name, queue.is_stream});
-    if (queue.is_stream && copies_streams && is_linked) continue;
-    if (queue.is_stream && !copies_streams && (queue.ready > 0 || queue.total > 0)) {
+    const bool is_linked = here.contains({queue.vhost, queue.name, queue.keeps_delivered});
+    if (queue.keeps_delivered && copies_streams && is_linked) continue;
+    if (queue.keeps_delivered && !copies_streams && (queue.ready > 0 || queue.total > 0)) {
       return absl::FailedPreconditionError(
           absl::StrCat(name, " is a stream, whose messages are not copied. Enable the plugin ",
                        "rabbitmq_stream in the old cluster, or delete the stream there"));

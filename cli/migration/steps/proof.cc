@@ -159,7 +159,7 @@ void Proof::RecordTotals(const Migration& migration, Way way) {
     Totals totals;
     WARREN_RETURN_IF_ERROR(Proof(&migration, way).ReadLengths(&totals));
     for (const auto& [key, total] : totals) {
-      if (total.is_stream) continue;
+      if (total.keeps_delivered) continue;
       uint64_t& had = counts.queues[key].had;
       had = std::max(had, total.source.value_or(0) + total.destination.value_or(0));
     }
@@ -207,7 +207,7 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
       total.is_known = total.is_known && queue.has_messages();
       if (is_in) total.is_consumed = queue.consumers() > 0;
       if (is_in) total.can_grow = queue.auto_delete() && !total.is_consumed;
-      total.is_stream = queue.type() == "stream";
+      total.keeps_delivered = queue.type() == "stream";
     }
     return absl::OkStatus();
   };
@@ -220,7 +220,8 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
     total.is_known = total.is_known && queue.ready.has_value();
     if (!is_in) total.can_grow = queue.is_auto_delete && queue.consumers == 0;
     // RabbitMQ's length of a stream is seconds old, and includes its stored offsets.
-    if (!is_in && queue.is_stream && !migration_->old().is_warren()) total.destination.reset();
+    if (!is_in && queue.keeps_delivered && !migration_->old().is_warren())
+      total.destination.reset();
   }
   return is_in ? absl::OkStatus() : read_here();
 }
@@ -319,7 +320,7 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
   WARREN_RETURN_IF_ERROR(ReadLengths(&after));
   const auto has_shrunk = [&after](const Totals::value_type& each) {
     const auto& [key, total] = each;
-    return !total.is_stream && after.contains(key) &&
+    return !total.keeps_delivered && after.contains(key) &&
            after.at(key).destination < total.source.value_or(0) + total.destination.value_or(0);
   };
   WARREN_ASSIGN_OR_RETURN(bool has_clients, ReadClients(&after));
@@ -338,7 +339,7 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
     row.set_moved(total.moved);
     report->set_moved(report->moved() + total.moved);
     if (total.destination) row.set_messages(*total.destination);
-    if (total.is_stream) {
+    if (total.keeps_delivered) {
       row.set_note(kNoStreamProtocol);  // AddStreams() replaces it for those that were copied.
       continue;
     }

@@ -43,7 +43,7 @@ class Proof {
     uint64_t expected = 0;     // At least so many have been in the queue during the migration.
     bool is_consumed = false;  // At the destination.
     std::optional<uint64_t> deliveries{};  // A counter of the destination, if it has one.
-    bool is_stream = false;
+    bool keeps_delivered = false;
     bool can_grow = false;  // At the destination, it is an auto-delete queue without consumers.
   };
   using Totals = std::map<std::pair<std::string, std::string>, Total>;

@@ -53,7 +53,13 @@ struct QueueTraits {
   bool has_exclusive_consumers = false;
   bool has_channel_prefetch = false;     // Works with a prefetch limit for a whole channel.
   bool declaring_renews_expiry = false;  // See x-expires.
-  // Keeps messages after they were delivered. Each consumer has its own position.
+  // A delivery does not remove a message; only the retention does. So there is no backlog to drain,
+  // and no message can be taken, purged, returned or moved.
+  bool keeps_delivered = false;
+  bool has_offsets = false;  // Each consumer chooses its own position, and can store it.
+  // Stores and copies messages in chunks, without a state for each one.
+  bool stores_chunks = false;
+  // Only for choosing an implementation, and for what is called a stream to users.
   bool is_stream = false;
 };
 inline constexpr QueueTraits kClassicTraits = {.name = "classic",
@@ -64,8 +70,13 @@ inline constexpr QueueTraits kQuorumTraits = {.name = "quorum",
                                               .is_always_replicated = true,
                                               .is_always_durable = true,
                                               .counts_deliveries = true};
-inline constexpr QueueTraits kStreamTraits = {
-    .name = "stream", .is_always_replicated = true, .is_always_durable = true, .is_stream = true};
+inline constexpr QueueTraits kStreamTraits = {.name = "stream",
+                                              .is_always_replicated = true,
+                                              .is_always_durable = true,
+                                              .keeps_delivered = true,
+                                              .has_offsets = true,
+                                              .stores_chunks = true,
+                                              .is_stream = true};
 constexpr const QueueTraits& TraitsOf(QueueType type) {
   if (type == QueueType::kStream) return kStreamTraits;
   return type == QueueType::kQuorum ? kQuorumTraits : kClassicTraits;

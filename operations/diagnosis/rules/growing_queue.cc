@@ -42,7 +42,7 @@ void NameTheCause(const reports::Flow& flow, Finding* finding) {
 
 // A consumer without a prefetch limit keeps the queue empty, however slow it is.
 void FindHeldMessages(const ObservedQueue& queue, Findings* found) {
-  if (!queue.state || queue.record->traits().is_stream) return;
+  if (!queue.state || queue.record->traits().keeps_delivered) return;
   const std::span<const uint64_t> held = SpanOf(queue.state->held());
   if (!Grows(held) || Grows(SpanOf(queue.state->ready()))) return;
   // A consumer that acknowledges in batches holds as many before each of them.
@@ -68,7 +68,8 @@ void FindGrowingQueue(const Observation& seen, Findings* found) {
   if (!seen.IsActiveSite()) return;
   for (const ObservedQueue& queue : seen.queues) {
     FindHeldMessages(queue, found);
-    if (!queue.state || queue.record->traits().is_stream || !Grows(SpanOf(queue.state->ready())))
+    if (!queue.state || queue.record->traits().keeps_delivered ||
+        !Grows(SpanOf(queue.state->ready())))
       continue;
     const reports::Recent::Queue& state = *queue.state;
     const uint64_t growth = queue.ready() - std::min(queue.ready(), state.ready(0));

@@ -20,7 +20,7 @@ bool IsStuck(const reports::Consumer& consumer, const ObservedQueue& queue) {
 void FindStuckConsumer(const Observation& seen, Findings* found) {
   for (const ObservedQueue& queue : seen.queues) {
     // Consumers of streams acknowledge only for credit. Links have rules of their own.
-    if (queue.record->traits().is_stream || queue.is_link_source ||
+    if (queue.record->traits().keeps_delivered || queue.is_link_source ||
         queue.record->arguments.Find("x-internal-purpose"))
       continue;
     const reports::Consumer* worst = nullptr;

@@ -4,9 +4,8 @@
 
 #include "amqp/properties.h"
 #include "base/status_macros.h"
-#include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
-#include "operations/messages/stream_access.h"
+#include "operations/messages/stored_messages.h"
 #include "operations/queues/mirrors.h"
 #include "operations/queues/queue_type.h"
 #include "operations/queues/queues.h"
@@ -105,11 +104,16 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     if (request->position() == 0) {
       return {grpc::StatusCode::INVALID_ARGUMENT, "the position must be at least 1"};
     }
-    if (queue->traits().is_stream) return ToGrpc(PeekStream(queue, request->position(), reply));
-    const auto peeked = admin_.broker().PeekQueue(*queue, request->position() - 1);
-    if (absl::IsNotFound(peeked.status())) return ToGrpc(NoMessageAt(request->position()));
-    if (!peeked.ok()) return ToGrpc(peeked.status());
-    return ToGrpc(Describe(*peeked, reply));
+    absl::Status shown =
+        absl::NotFoundError(absl::StrCat("no message at position ", request->position()));
+    const auto show = [&](const operations::StoredMessage& message) {
+      shown = absl::OkStatus();
+      Describe(message, reply);
+      return false;
+    };
+    const absl::Status read = operations::StoredMessages::Open(&admin_.broker(), queue)
+                                  ->Read({.position = request->position()}, show);
+    return ToGrpc(read.ok() ? shown : read);
   }
 
   grpc::Status ListMembers(ServerContext* call, const api::ListMembersRequest* request,
@@ -125,29 +129,16 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     return admin_.Done(call, entry, gone.status());
   }
 
-  static absl::Status NoMessageAt(uint64_t position) {
-    return absl::NotFoundError(absl::StrCat("no message at position ", position));
-  }
-
-  // Position 1 is the oldest message.
-  absl::Status PeekStream(const broker::QueuePointer& queue, uint64_t position,
-                          api::PeekedMessage* reply) const {
-    operations::StreamAccess access(&admin_.broker(), queue);
-    WARREN_ASSIGN_OR_RETURN(const broker::StreamStatus status, access.GetStatus());
-    absl::Status found = NoMessageAt(position);
-    if (position > status.messages()) return found;
-    const auto describe = [&](const operations::StreamMessage& message) {
-      found = absl::OkStatus();
-      const char* const kind = message.unreadable > 0 ? "compressed, at offset " : "at offset ";
-      reply->set_state(absl::StrCat(kind, message.offset.value()));
-      PutContent(message.content, reply);
-      return false;
-    };
-    WARREN_RETURN_IF_ERROR(access.Read(status.first + (position - 1), describe));
-    return found;
-  }
-
-  static void PutContent(const amqp10::Amqp091Message& content, api::PeekedMessage* reply) {
+  static void Describe(const operations::StoredMessage& message, api::PeekedMessage* reply) {
+    if (const auto& place = message.in_stream) {
+      const char* const kind = place->unreadable > 0 ? "compressed, at offset " : "at offset ";
+      reply->set_state(absl::StrCat(kind, place->offset.value()));
+    } else {
+      reply->set_state(std::string(StateName(message.in_queue->state)));
+      reply->set_priority(message.in_queue->priority);
+      reply->set_delivery_count(message.in_queue->failed);
+    }
+    const amqp10::Amqp091Message& content = message.content;
     reply->set_exchange(std::string(content.exchange));
     reply->set_routing_key(std::string(content.routing_key));
     reply->set_size(content.body.size());
@@ -156,18 +147,6 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     const auto properties = amqp::Properties::Decode(content.properties);
     if (properties.ok())
       WriteJson(cluster::PropertiesToJson(*properties), reply->mutable_properties());
-  }
-
-  static absl::Status Describe(const replication::PeekedMessage& peeked,
-                               api::PeekedMessage* reply) {
-    const absl::StatusOr<broker::Message> stored = broker::Message::Parse(peeked.content);
-    if (!stored.ok()) return stored.status();
-    reply->set_state(std::string(StateName(peeked.message.state)));
-    reply->set_priority(peeked.message.priority);
-    reply->set_delivery_count(peeked.message.failed);
-    PutContent({stored->exchange(), stored->routing_key(), stored->properties(), stored->body()},
-               reply);
-    return absl::OkStatus();
   }
 
   const AdminContext& admin_;
