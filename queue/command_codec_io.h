@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/coding.h"
+#include "base/field_coding.h"
 #include "base/identity.h"
 #include "base/ordinal.h"
 #include "queue/command_codec.h"
@@ -18,19 +19,11 @@
 
 namespace warren::queue::codec_internal {
 
-// Encodes a signed difference as an unsigned number, so that small differences give small numbers.
-constexpr uint64_t ZigZag(uint64_t difference) {
-  return (difference << 1) ^ (0 - (difference >> 63));
-}
-constexpr uint64_t UnZigZag(uint64_t number) { return (number >> 1) ^ (0 - (number & 1)); }
+using base::UnZigZag;
+using base::ZigZag;
 
-// Writer and Parser have the same functions for the same fields. So a template that accepts either
-// describes most commands once: it passes values to the writer and references to the parser.
-
-class Writer {
+class Writer : public base::FieldEncoder<Writer> {
  public:
-  static constexpr bool kReads = false;
-
   explicit Writer(std::string* out) : string_(out) {}
   explicit Writer(base::BytesBuilder* out) : builder_(out) {}
   Writer(const Writer&) = delete;
@@ -46,7 +39,6 @@ class Writer {
     at_ = base::EncodeVarint64(at_, value);
   }
   void Number32(uint32_t value) { Number(value); }
-  void Signed32(int32_t value) { Number(ZigZag(static_cast<uint64_t>(int64_t{value}))); }
   void Bounded(uint64_t value) {
     WARREN_CHECK(value <= kCommandOrdinalMax);
     Number(value);
@@ -55,32 +47,11 @@ class Writer {
   void Place(base::Ordinal<Tag> value) {
     Bounded(value.value());
   }
-  template <typename Tag>
-  void Name(base::Identity<Tag> value) {
-    Number(value.value());
-  }
   // Session ids consist of several parts and use most of their 64 bits, so a varint would be
   // longer.
   void Session(SessionId value) {
     MakeRoom();
     at_ = base::EncodeFixed64(at_, value.value());
-  }
-  template <typename Enum>
-  void Choice(Enum value, Enum last) {
-    WARREN_CHECK(value <= last);
-    Byte(static_cast<uint8_t>(value));
-  }
-  template <typename... Bools>
-  void Flags(Bools... flags) {
-    uint8_t byte = 0;
-    int bit = 0;
-    ((byte = static_cast<uint8_t>(byte | (flags ? 1 << bit : 0)), ++bit), ...);
-    Byte(byte);
-  }
-  template <typename Value, typename Field>
-  void Optional(const std::optional<Value>& value, Field field) {
-    Flags(value.has_value());
-    if (value) field(*this, *value);
   }
   void Count(size_t count, size_t max) {
     WARREN_CHECK(count <= max);
@@ -116,86 +87,33 @@ class Writer {
   char* at_ = buffer_;
 };
 
-// After the first error, all further reads return empty values. fault() returns the first error.
-class Parser {
+class Parser : public base::FieldDecoder<Parser> {
  public:
-  static constexpr bool kReads = true;
-
   // `shared` is the memory that contains `bytes`, if decoded ids should refer to it; otherwise
   // nullptr.
-  Parser(std::string_view bytes, const base::Bytes* shared) : reader_(bytes), shared_(shared) {}
+  Parser(std::string_view bytes, const base::Bytes* shared)
+      : FieldDecoder(bytes), shared_(shared) {}
 
-  bool ok() const { return fault_ == nullptr; }
-  const char* fault() const { return fault_; }
-  size_t remaining() const { return reader_.remaining(); }
-  void Fail(const char* fault) {
-    if (fault_ == nullptr) fault_ = fault;
-    reader_ = base::Reader("");
-  }
-  void ExpectEnd() {
-    if (ok() && !reader_.AtEnd()) Fail("followed by other bytes");
-  }
-
-  uint8_t Byte() {
-    const std::optional<uint8_t> value = reader_.Fixed8();
-    if (!value) Fail("truncated");
-    return value.value_or(0);
-  }
-  uint64_t Number() {
-    const std::optional<uint64_t> value = reader_.Varint64();
-    if (!value) Fail("truncated, or a number is not in its shortest form");
-    return value.value_or(0);
-  }
   uint64_t Bounded() {
     const uint64_t value = Number();
     if (value > kCommandOrdinalMax) Fail("a key, number, time or span of 2^63 or more");
     return ok() ? value : 0;
   }
 
-  void Number(uint64_t& value) { value = Number(); }
   void Number32(uint32_t& value) {
     const uint64_t number = Number();
     if (number > UINT32_MAX) Fail("a number exceeds 32 bits");
     value = static_cast<uint32_t>(number);
-  }
-  void Signed32(int32_t& value) {
-    const auto number = static_cast<int64_t>(UnZigZag(Number()));
-    if (number < INT32_MIN || number > INT32_MAX) Fail("a number exceeds 32 bits");
-    value = static_cast<int32_t>(number);
   }
   void Bounded(uint64_t& value) { value = Bounded(); }
   template <typename Tag>
   void Place(base::Ordinal<Tag>& value) {
     value = base::Ordinal<Tag>(Bounded());
   }
-  template <typename Tag>
-  void Name(base::Identity<Tag>& value) {
-    value = base::Identity<Tag>(Number());
-  }
   void Session(SessionId& value) {
-    const std::optional<uint64_t> number = reader_.Fixed64();
+    const std::optional<uint64_t> number = reader().Fixed64();
     if (!number) Fail("truncated");
     value = SessionId(number.value_or(0));
-  }
-  template <typename Enum>
-  void Choice(Enum& value, Enum last) {
-    const uint8_t byte = Byte();
-    if (byte > static_cast<uint8_t>(last)) Fail("unknown option");
-    if (ok()) value = static_cast<Enum>(byte);
-  }
-  template <typename... Bools>
-  void Flags(Bools&... flags) {
-    const uint8_t byte = Byte();
-    if (byte >> sizeof...(flags) != 0) Fail("unknown flag");
-    int bit = 0;
-    ((flags = (byte >> bit & 1) != 0, ++bit), ...);
-  }
-  template <typename Value, typename Field>
-  void Optional(std::optional<Value>& value, Field field) {
-    bool there = false;
-    Flags(there);
-    value.reset();
-    if (there) field(*this, value.emplace());
   }
   // Reads a number of elements that need at least `bytes_each` bytes each. Returns 0 after an
   // error.
@@ -208,7 +126,7 @@ class Parser {
   base::Bytes Bytes(size_t max) {
     const uint64_t size = Number();
     if (size > max) Fail("the id is too long");
-    const std::optional<std::string_view> view = reader_.View(size);
+    const std::optional<std::string_view> view = reader().View(size);
     if (!view) Fail("truncated");
     if (!ok()) return {};
     if (shared_ == nullptr) return base::Bytes::Copy(*view);
@@ -216,9 +134,7 @@ class Parser {
   }
 
  private:
-  base::Reader reader_;
   const base::Bytes* shared_;
-  const char* fault_ = nullptr;
 };
 
 // ---- Common parts of several commands ---------------------------------------------------------
