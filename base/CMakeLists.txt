@@ -36,6 +36,7 @@ warren_test(
   NAME base_tests
   OPTIMISED
   SOURCES
+    back_off_test.cc
     bytes_chain_test.cc
     bytes_pool_test.cc
     bytes_test.cc

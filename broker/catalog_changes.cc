@@ -15,7 +15,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 
+#include "base/back_off.h"
 #include "base/status_macros.h"
 #include "broker/broker.h"
 #include "broker/events/audit.h"
@@ -32,7 +34,7 @@ namespace {
 constexpr std::chrono::seconds kBootstrapPause(1);
 // AwaitPolicies() ends if no queue confirms for this long, times the timeout factor.
 constexpr absl::Duration kPolicySilenceMax = absl::Seconds(10);
-constexpr std::chrono::milliseconds kPolicyPauseMax(64);
+constexpr absl::Duration kPolicyPauseMax = absl::Milliseconds(64);
 
 // The text is fit for a header of HTTP.
 std::string WarningAbout(const UnconfirmedQueues& queues) {
@@ -168,7 +170,8 @@ std::optional<std::string> Broker::AwaitPolicies(std::string_view vhost) {
   UnconfirmedQueues queues;
   size_t fewest = SIZE_MAX;
   base::MonotonicTime until;
-  for (std::chrono::milliseconds pause(1);; pause = std::min(2 * pause, kPolicyPauseMax)) {
+  base::BackOff pauses(absl::Milliseconds(1), kPolicyPauseMax);
+  while (true) {
     bool is_over = false;
     node_->Do(core_->catalog().shard(), [&](replication::Shard& shard) {
       queues = core_->queues().ConfirmConfigurations(vhost);
@@ -179,7 +182,7 @@ std::optional<std::string> Broker::AwaitPolicies(std::string_view vhost) {
       is_over = queues.reachable == 0 || shard.Now() >= until;
     });
     if (is_over) break;
-    std::this_thread::sleep_for(pause);
+    absl::SleepFor(pauses.Next());
   }
   if (queues.count == 0) return std::nullopt;
   std::string warning = WarningAbout(queues);

@@ -13,7 +13,6 @@ namespace warren::federation {
 namespace {
 
 constexpr absl::Duration kAnswerTimeMax = absl::Seconds(1);
-constexpr absl::Duration kLockPauseMax = absl::Milliseconds(200);
 
 bool IsLockedByAnother(const absl::Status& status) {
   const std::optional<amqp::ReplyError> refusal = amqp::client::ReplyErrorOf(status);
@@ -69,7 +68,7 @@ void Handover::TryLock(links::CommandChannel* commands, bool only_looks) {
     if (IsLockedByAnother(reply.status())) {
       if (!HasTurn()) turn_ = Turn::kOldRun;
       if (!follows_since_) follows_since_ = now;
-      next_attempt_ = now + std::exchange(pause_, std::min(2 * pause_, kLockPauseMax));
+      next_attempt_ = now + pauses_.Next();
     } else if (reply.ok() || (!is_spare && amqp::client::ReplyErrorOf(reply.status()))) {
       turn_ = Turn::kOwn;
       if (!only_looks) is_locked_ = reply.ok();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/back_off.h"
 #include "base/monotonic_time.h"
 #include "links/command_channel.h"
 #include "links/link_logic.h"
@@ -53,6 +54,8 @@ class Handover {
   void OnConnectionLost();
 
  private:
+  static constexpr absl::Duration kLockPauseMax = absl::Milliseconds(200);
+
   enum class Turn : uint8_t { kUnknown, kOldRun, kOwn };
 
   amqp::client::QueueSpec QueueFor(const char* purpose) const;
@@ -74,7 +77,7 @@ class Handover {
   base::MonotonicTime looked_at_;
   base::MonotonicTime idle_at_;  // Of commands_.
   base::MonotonicTime next_attempt_;
-  absl::Duration pause_ = absl::Milliseconds(20);  // Grows, because RabbitMQ logs each refusal.
+  base::BackOff pauses_{absl::Milliseconds(20), kLockPauseMax};  // RabbitMQ logs each refusal.
 };
 
 }  // namespace warren::federation

@@ -40,7 +40,10 @@ std::string ForQueue(const client::DeliveryView& message, const std::string& why
 
 IsolatedMessages::IsolatedMessages(LinkRun* run, std::string queue,
                                    base::Callback<void(const HeldMessage&)> moved)
-    : run_(run), queue_(std::move(queue)), moved_(std::move(moved)), delay_(kDelayMin) {}
+    : run_(run),
+      queue_(std::move(queue)),
+      moved_(std::move(moved)),
+      delays_(kDelayMin, kDelayMax) {}
 
 void IsolatedMessages::Add(HeldMessage message, const std::string& why) {
   why_ = why;
@@ -56,14 +59,13 @@ void IsolatedMessages::Add(HeldMessage message, const std::string& why) {
 
 void IsolatedMessages::RetryLater(HeldMessage message) {
   waiting_.push_back(std::move(message));
-  retry_at_ = run_->Now() + delay_;
-  delay_ = std::min(delay_ * 2, kDelayMax);
+  retry_at_ = run_->Now() + delays_.Next();
 }
 
 void IsolatedMessages::OnAccepted(const HeldMessage& message) {
   --size_;
   bytes_ -= message.bytes;
-  delay_ = kDelayMin;
+  delays_.Reset();
   retry_at_ = {};
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/back_off.h"
 #include "links/link_logic.h"
 #include "links/message_sink.h"
 
@@ -45,7 +46,7 @@ class IsolatedMessages {
   size_t size_ = 0;  // Including the one that is being sent.
   size_t bytes_ = 0;
   std::string why_;  // Of the latest refusal.
-  absl::Duration delay_;
+  base::BackOff delays_;
   base::MonotonicTime retry_at_;
 };
 

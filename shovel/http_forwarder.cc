@@ -45,9 +45,9 @@ void HttpForwarder::OnAnswer(const absl::StatusOr<int>& status) {
     events_.refused(*std::exchange(message_, std::nullopt), last_refusal_);
   } else {
     ++run_->counters().refused;
-    not_before_ = run_->Now() + delay_;
+    not_before_ = run_->Now() + delays_.Next();
   }
-  delay_ = message_ ? std::min(delay_ * 2, kDelayMax) : kDelayMin;
+  if (!message_) delays_.Reset();
   events_.answered();
 }
 

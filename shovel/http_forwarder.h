@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 
+#include "base/back_off.h"
 #include "base/monotonic_time.h"
 #include "links/link_logic.h"
 #include "links/message_sink.h"
@@ -37,7 +38,7 @@ class HttpForwarder final : public links::MessageSink {
   void Tick() override { Post(); }
   void Stop() override { is_stopped_ = true; }
   bool AwaitsAnswers() const override { return is_posted_; }
-  std::string Problem() const override { return delay_ > kDelayMin ? last_refusal_ : ""; }
+  std::string Problem() const override { return delays_.has_grown() ? last_refusal_ : ""; }
   // Why the server did not accept the latest message. Empty if it was accepted.
   const std::string& last_refusal() const { return last_refusal_; }
 
@@ -51,7 +52,7 @@ class HttpForwarder final : public links::MessageSink {
   bool is_posted_ = false;  // The message has no answer yet.
   bool is_stopped_ = false;
   std::string last_refusal_;
-  absl::Duration delay_ = kDelayMin;
+  base::BackOff delays_{kDelayMin, kDelayMax};
   base::MonotonicTime not_before_;
 };
 

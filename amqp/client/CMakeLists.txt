@@ -2,7 +2,6 @@ warren_library(
   NAME amqp_client
   EXCEPTIONS
   SOURCES
-    backoff.cc
     channel.cc
     channel_messages.cc
     co.cc
@@ -13,7 +12,6 @@ warren_library(
     message.cc
     options.cc
     output.cc
-    reconnector.cc
     session.cc
     session_content.cc
     session_handshake.cc

@@ -35,7 +35,7 @@ class Stream;
 // left. It sends heartbeats and checks those of the server.
 //
 // Thread safety: use it only on the context's thread. `amqp/client/co.h` offers the same functions
-// as coroutines; `amqp/client/reconnector.h` reconnects automatically.
+// as coroutines.
 class Connection {
  public:
   using OnOpened = base::Callback<void(absl::StatusOr<std::shared_ptr<Connection>>)>;

@@ -16,7 +16,6 @@
 
 #include "amqp/client/co.h"
 #include "amqp/client/delivery_queue.h"
-#include "amqp/client/reconnector.h"
 #include "amqp/client/testing/scripted_server.h"
 #include "amqp/properties.h"
 #include "tests/support/status_matchers.h"
@@ -256,55 +255,6 @@ asio::awaitable<absl::Status> Prepare(std::shared_ptr<Connection> connection, in
   if (!channel.ok()) co_return channel.status();
   ++*prepared;
   co_return (co_await co::DeclareQueue(*channel, QueueSpec("q"))).status();
-}
-
-TEST_F(ClientConnectionTest, ReconnectorReconnectsAndSetsUpAgain) {
-  int prepared = 0;
-  int ups = 0;
-  std::vector<absl::Status> downs;
-  std::shared_ptr<Reconnector> reconnector;
-  Reconnector::Events events;
-  events.set_up = [&prepared](std::shared_ptr<Connection> connection) {
-    return Prepare(std::move(connection), &prepared);
-  };
-  events.up = [&] {
-    if (++ups == 1) {
-      server_.Drop();
-    } else {
-      reconnector->Stop([this] { context_.stop(); });
-    }
-  };
-  events.down = [&downs](const absl::Status& why, absl::Duration) { downs.push_back(why); };
-  ConnectionOptions nobody = server_.Options();
-  nobody.port = 1;  // No server listens on this port.
-  reconnector = Reconnector::Start(&context_, {nobody, server_.Options()},
-                                   {.delay_min = absl::Milliseconds(1), .jitter_percent = 0}, 1,
-                                   std::move(events));
-  context_.run();
-  EXPECT_EQ(ups, 2);
-  EXPECT_EQ(prepared, 2);
-  EXPECT_EQ(server_.accepted(), 2);
-  EXPECT_THAT(downs, ElementsAre(StatusIs(absl::StatusCode::kUnavailable),
-                                 StatusIs(absl::StatusCode::kUnavailable),
-                                 StatusIs(absl::StatusCode::kUnavailable)));
-  EXPECT_EQ(reconnector->connection(), nullptr);
-}
-
-TEST_F(ClientConnectionTest, ReconnectorGivesUpAfterTheMaximumAttempts) {
-  ConnectionOptions nobody = server_.Options();
-  nobody.port = 1;  // No server listens on this port.
-  std::vector<absl::Duration> delays;
-  Reconnector::Events events;
-  events.down = [&](const absl::Status&, absl::Duration delay) {
-    delays.push_back(delay);
-    if (delay < absl::ZeroDuration()) context_.stop();
-  };
-  const auto reconnector = Reconnector::Start(
-      &context_, {nobody},
-      {.delay_min = absl::Milliseconds(1), .jitter_percent = 0, .attempts_max = 3}, 1,
-      std::move(events));
-  context_.run();
-  EXPECT_EQ(delays.size(), 3u);
 }
 
 }  // namespace

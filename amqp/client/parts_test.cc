@@ -5,7 +5,6 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "amqp/client/backoff.h"
 #include "amqp/client/error.h"
 #include "amqp/client/options.h"
 #include "amqp/client/output.h"
@@ -17,38 +16,6 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 using ::warren::testing::StatusIs;
-
-TEST(BackoffTest, DoublesUpToItsLimit) {
-  Backoff backoff({.delay_min = absl::Seconds(1),
-                   .delay_max = absl::Seconds(5),
-                   .jitter_percent = 0,
-                   .attempts_max = 0},
-                  1);
-  EXPECT_EQ(backoff.Failed(), absl::Seconds(1));
-  EXPECT_EQ(backoff.Failed(), absl::Seconds(2));
-  EXPECT_EQ(backoff.Failed(), absl::Seconds(4));
-  EXPECT_EQ(backoff.Failed(), absl::Seconds(5));
-  backoff.Succeeded();
-  EXPECT_EQ(backoff.Failed(), absl::Seconds(1));
-}
-
-TEST(BackoffTest, GivesUpAfterTheMaximumFailures) {
-  Backoff backoff({.delay_min = absl::Seconds(1), .attempts_max = 2}, 1);
-  EXPECT_GT(backoff.Failed(), absl::ZeroDuration());
-  EXPECT_LT(backoff.Failed(), absl::ZeroDuration());
-}
-
-TEST(BackoffTest, JitterShortensAndDependsOnTheSeed) {
-  const BackoffConfig config{.delay_min = absl::Seconds(1), .jitter_percent = 30};
-  bool differs = false;
-  for (uint64_t seed = 0; seed < 100; ++seed) {
-    const absl::Duration delay = Backoff(config, seed).Failed();
-    EXPECT_LE(delay, absl::Seconds(1));
-    EXPECT_GE(delay, absl::Milliseconds(700));
-    differs = differs || delay != Backoff(config, 0).Failed();
-  }
-  EXPECT_TRUE(differs);
-}
 
 TEST(OutputTest, LargeBodiesAreSharedAndInOrder) {
   Output output;

@@ -25,6 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "base/back_off.h"
 #include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 
@@ -270,7 +271,6 @@ class Opening : public std::enable_shared_from_this<Opening> {
 
   // Polls, because the other thread may outlive the context and so cannot post to it.
   static asio::awaitable<absl::Status> AwaitPreparation(std::shared_ptr<Opening> self) {
-    constexpr std::chrono::microseconds kPauseMax(50'000);
     error_code no_address;
     asio::ip::make_address(self->options_.host, no_address);
     if (!no_address && !self->options_.tls.enabled) {
@@ -278,10 +278,10 @@ class Opening : public std::enable_shared_from_this<Opening> {
     }
     asio::steady_timer timer(self->socket_.get_executor());
     bool is_started = false;
-    for (std::chrono::microseconds pause(250); !self->prepared_->is_done && !self->expired_;
-         pause = std::min(2 * pause, kPauseMax)) {
+    base::BackOff pauses(absl::Microseconds(250), absl::Milliseconds(50));
+    while (!self->prepared_->is_done && !self->expired_) {
       is_started = is_started || StartPreparing(self->options_, self->prepared_);
-      timer.expires_after(pause);
+      timer.expires_after(absl::ToChronoMicroseconds(pauses.Next()));
       co_await timer.async_wait(kAsTuple);
     }
     co_return self->expired_ ? absl::DeadlineExceededError("") : self->prepared_->status;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/back_off.h"
 #include "cluster/parameters/migration.h"
 
 namespace warren::broker {
@@ -70,7 +71,7 @@ void Redeclare(cluster::Batch batch, CatalogHost* catalog, replication::Shard* s
         outcome.step < batch.steps.size())
       batch.steps.erase(batch.steps.begin() + static_cast<ptrdiff_t>(outcome.step));
     shard->CallAt(shard->Now() + retry_after, [=] {
-      Redeclare(batch, catalog, shard, std::min(2 * retry_after, kRedeclarationPauseMax));
+      Redeclare(batch, catalog, shard, base::Doubled(retry_after, 1, kRedeclarationPauseMax));
     });
   });
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/back_off.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/ports/availability.h"
 
@@ -20,7 +21,7 @@ namespace {
 
 // Doubles with each timeout, and grows with the cluster's timeout factor.
 constexpr absl::Duration kConfigureTimeout = absl::Seconds(30);
-constexpr uint32_t kConfigureDoublingsMax = 4;
+constexpr int kConfigureGrowthMax = 16;
 constexpr size_t kUnconfirmedExamplesMax = 3;
 
 // A version is the catalog's index plus a multiple of this number, the era. The catalog begins a
@@ -117,7 +118,7 @@ void QueueReconciler::Configure(GroupId group, Attempt attempt) {
   const QueuePointer* const stored = platform_.catalog->catalog()->state().FindQueue(group);
   const cluster::Queue& queue = stored == nullptr ? **record : **stored;
   const absl::Duration timeout = kConfigureTimeout * platform_.shard->timeout_factor() *
-                                 (1 << std::min(attempt.timeouts, kConfigureDoublingsMax));
+                                 base::Doubled(1, attempt.timeouts, kConfigureGrowthMax);
   queue::QueueConfig config = queue.config;
   if (base::IsPlanted<PlantedBug::kNewTypeLimitsDeliveries>(platform_.planted_bug) &&
       queue.traits().counts_deliveries && !config.delivery_limit)

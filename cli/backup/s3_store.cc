@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 
+#include "base/back_off.h"
 #include "base/clock.h"
 #include "base/secret.h"
 #include "base/status_macros.h"
@@ -147,13 +148,13 @@ class S3Store final : public Store {
   }
 
   absl::StatusOr<net::HttpReply> Send(const Request& request) {
-    absl::Duration pause = kS3RetryPause;
-    for (int attempt = 1;; ++attempt, pause *= 2) {
+    base::BackOff pauses(kS3RetryPause, absl::InfiniteDuration());
+    for (int attempt = 1;; ++attempt) {
       absl::StatusOr<net::HttpReply> reply = client_.SendAndWait(Signed(request));
       const int status = reply.ok() ? reply->status : 503;
       const bool may_pass = (status >= 500 && status != 501) || status == 409 || status == 429;
       if (may_pass && attempt < kS3AttemptsMax) {
-        absl::SleepFor(pause);
+        absl::SleepFor(pauses.Next());
         continue;
       }
       WARREN_RETURN_IF_ERROR(reply.status(), "cannot reach " + PathOf(request.name));

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/back_off.h"
 #include "links/supervisor/link_run.h"
 
 namespace warren::links {
@@ -191,8 +192,7 @@ class LinkRunnerImpl final : public LinkRunner,
   void LogFailure(absl::Duration retry_in) {
     const base::MonotonicTime now = platform_.clock->Now();
     if (now < next_log_) return;
-    next_log_ = now + log_interval_;
-    log_interval_ = std::min(2 * log_interval_, kLogIntervalMax);
+    next_log_ = now + log_intervals_.Next();
     logs_next_start_ = true;
     progress_->log.Warning(
         "link.failed",
@@ -202,7 +202,7 @@ class LinkRunnerImpl final : public LinkRunner,
   void ForgetFailures() {
     progress_->attempts.Reset();
     next_log_ = {};
-    log_interval_ = kLogIntervalMin;
+    log_intervals_.Reset();
   }
 
   void SetState(LinkState state) {
@@ -225,7 +225,7 @@ class LinkRunnerImpl final : public LinkRunner,
   std::shared_ptr<ConnectedRun> run_;  // Null between two attempts.
   std::weak_ptr<ConnectedRun> stopping_run_;
   base::MonotonicTime next_log_;
-  absl::Duration log_interval_ = kLogIntervalMin;
+  base::BackOff log_intervals_{kLogIntervalMin, kLogIntervalMax};
   bool logs_next_start_ = true;
   bool has_ended_ = false;
   bool is_restarting_ = false;  // The previous run is stopping.

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 
+#include "base/back_off.h"
 #include "base/status_macros.h"
 #include "base/threads/notification.h"
 #include "base/threads/thread_name.h"
@@ -482,7 +483,8 @@ class Restoring {
 // Repeats attempt() for a while if it returns UNAVAILABLE.
 absl::Status RetryRestoring(const Context& context, absl::FunctionRef<absl::Status()> attempt) {
   const base::MonotonicTime began = context.clock.Now();
-  for (absl::Duration pause = kRestoreRetryPause;; pause = std::min(2 * pause, absl::Seconds(1))) {
+  base::BackOff pauses(kRestoreRetryPause, absl::Seconds(1));
+  while (true) {
     if (!context.broker.topology()->site().ServesClients()) {
       return absl::FailedPreconditionError(
           "this cluster is not the active site; restore on the other site, or promote this one");
@@ -492,7 +494,7 @@ absl::Status RetryRestoring(const Context& context, absl::FunctionRef<absl::Stat
         context.clock.Now() - began > kRestoreStepTimeout) {
       return status;
     }
-    absl::SleepFor(pause);
+    absl::SleepFor(pauses.Next());
   }
 }
 

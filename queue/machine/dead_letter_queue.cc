@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/back_off.h"
 #include "base/check.h"
 
 namespace warren::queue {
@@ -51,9 +52,9 @@ void DeadLetterQueue::Refuse(KeyRange keys, Time now, const QueueConfig& config)
   for (const uint64_t number : OutIn(keys)) {
     Letter& letter = letters_.at(number);
     ++letter.refusals;
-    Span wait = config.dead_letter_retry_min;
-    for (uint32_t i = 1; i < letter.refusals && wait < config.dead_letter_retry_max; ++i) wait *= 2;
-    letter.due = After(now, std::min(wait, config.dead_letter_retry_max));
+    const uint32_t doublings = std::max<uint32_t>(letter.refusals, 1) - 1;
+    letter.due = After(
+        now, base::Doubled(config.dead_letter_retry_min, doublings, config.dead_letter_retry_max));
     letter.out = false;
     out_.erase(number);
     waiting_.emplace(letter.due, number);

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
+#include "base/back_off.h"
 #include "base/containers/ring.h"
 #include "queue/machine/machine.h"
 #include "replication/protocol/message.h"
@@ -200,7 +201,7 @@ class QueueLeader {
   std::optional<raft::LogTime> unclaimed_at_;
   std::optional<Vacancy> vacancy_;
   DeadLetterLine dead_letters_;
-  absl::Duration dead_letter_retry_ = config_.busy_retry;
+  base::BackOff dead_letter_retries_{config_.busy_retry, config_.dead_letter_retry_max};
   struct Removal {
     raft::Index after;  // The last entry that was pending at the first request.
     raft::LogTime asked_at;

@@ -285,12 +285,11 @@ void QueueLeader::PumpDeadLetters() {
   dead_letters_.set_room(nullptr);
   const auto has_room = [this] {
     if (sinks_.dead_letters->HasRoom(group_->group())) {
-      dead_letter_retry_ = config_.busy_retry;
+      dead_letter_retries_.Reset();
       return true;
     }
     if (retry_at_) return false;
-    RetryAfter(dead_letter_retry_);
-    dead_letter_retry_ = std::min(2 * dead_letter_retry_, config_.dead_letter_retry_max);
+    RetryAfter(dead_letter_retries_.Next());
     return false;
   };
   // Requested contents are passed on even if there is no room now. Otherwise the cache would drop

@@ -7,10 +7,13 @@
 #include <optional>
 #include <utility>
 
+#include "base/back_off.h"
 #include "base/monotonic_time.h"
 #include "replication/session/session.h"
 
 namespace warren::replication {
+
+inline constexpr int kTimeoutGrowthMax = 1024;
 
 // The attempts of a session that is not attached. Failed attempts lengthen the delay before the
 // next one, and unanswered ones its timeout.
@@ -24,22 +27,18 @@ class AttachAttempts {
 
   void BeginSearch(base::MonotonicTime now) { since_ = now; }
   void OnAttempt(const SessionConfig& config, base::MonotonicTime now) {
-    deadline_ = now + config.attach_timeout * (1 << std::min(timeouts_, kDoublingsMax));
+    deadline_ = now + config.attach_timeout * base::Doubled(1, timeouts_, kTimeoutGrowthMax);
     ++count_;
   }
   void OnTimeout() { ++timeouts_; }
   void WaitUntil(base::MonotonicTime at) { deadline_ = at; }
   absl::Duration NextDelay(const SessionConfig& config) const {
-    absl::Duration delay = config.retry_min;
-    for (uint32_t i = 1; i < count_ && delay < config.retry_max; ++i) delay *= 2;
-    return std::min(delay, config.retry_max);
+    return base::Doubled(config.retry_min, std::max(count_, 1U) - 1, config.retry_max);
   }
   void Hurry() { count_ = 0; }  // The next attempt follows at once.
   void OnAttached() { count_ = timeouts_ = 0; }
 
  private:
-  static constexpr uint32_t kDoublingsMax = 10;
-
   base::MonotonicTime deadline_;
   base::MonotonicTime since_;
   uint32_t count_ = 0;
@@ -59,7 +58,8 @@ class AnswerWatch {
   // worse.
   void Start(const SessionConfig& config, size_t bytes, base::MonotonicTime now) {
     const auto timeouts = static_cast<int64_t>(1 + bytes / kBytesPerTimeout);
-    deadline_ = now + config.answer_timeout * (timeouts << std::min(silences_, kDoublingsMax));
+    deadline_ =
+        now + config.answer_timeout * timeouts * base::Doubled(1, silences_, kTimeoutGrowthMax);
   }
   void Stop() { deadline_.reset(); }
   // Returns whether the time is over, and counts that.
@@ -75,7 +75,6 @@ class AnswerWatch {
   void EndProbe() { is_probing_ = false; }
 
  private:
-  static constexpr uint32_t kDoublingsMax = 10;
   static constexpr size_t kBytesPerTimeout = size_t{16} << 20;
 
   std::optional<base::MonotonicTime> deadline_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/back_off.h"
 #include "base/planted_bug.h"
 
 namespace warren::replication {
@@ -18,7 +19,6 @@ constexpr int kRestPerAttempt = 4;
 constexpr absl::Duration kRestMax = absl::Seconds(5);
 // A stream that has lived this many silence limits shows that the limit is sufficient.
 constexpr int kSilencesPerSuccess = 10;
-constexpr uint32_t kDoublingsMax = 20;
 
 base::GrowingTimeout GrowingFrom(absl::Duration initial, const TransportConfig& config) {
   return base::GrowingTimeout(absl::ToChronoNanoseconds(initial),
@@ -83,9 +83,8 @@ absl::Duration ConnectSchedule::OnBroken(absl::Duration lived, Break cause) {
 
 absl::Duration ConnectSchedule::BackOff() {
   broke_in_silence_ = false;
-  const absl::Duration doubled =
-      config_.reconnect_delay_min * (int64_t{1} << std::min(failures_++, kDoublingsMax));
-  const absl::Duration delay = std::min(doubled, config_.reconnect_delay_max);
+  const absl::Duration delay =
+      base::Doubled(config_.reconnect_delay_min, failures_++, config_.reconnect_delay_max);
   return delay - delay * static_cast<int64_t>(rng_.Below(500)) / 1000;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/back_off.h"
 #include "broker/ports/availability.h"
 #include "cluster/catalog/mirroring.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 // A queue that does not answer in time gets another turn in the next round, with twice the time.
 constexpr absl::Duration kMirrorAskTimeout = absl::Seconds(30);
-constexpr uint32_t kMirrorAskDoublingsMax = 10;
+constexpr int kMirrorAskGrowthMax = 1024;
 
 // No policy applies to a copy that was set aside, but it may have the only copy of its messages.
 bool FollowsMirroring(const cluster::Queue& queue) {
@@ -117,7 +118,7 @@ void MirrorReconciler::Ask(GroupId group, replication::Question question, Answer
   const auto* const queue = state().FindQueue(group);
   if (queue == nullptr) return EndTurn(group);
   turns_.at(group).is_busy = true;
-  const int64_t factor = int64_t{1} << std::min(timeouts_[group], kMirrorAskDoublingsMax);
+  const int factor = base::Doubled(1, timeouts_[group], kMirrorAskGrowthMax);
   platform_.shard->Ask(
       group, (*queue)->members, std::move(question),
       kMirrorAskTimeout * factor * platform_.shard->timeout_factor(),

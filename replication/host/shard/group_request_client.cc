@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/back_off.h"
 #include "raft/quorum.h"
 #include "replication/host/shard/later_nodes.h"
 
@@ -16,7 +17,7 @@ namespace {
 // member whose node or stream has failed is not waited for: see OnNode(). The time is much longer
 // than a slow answer takes (the catalog answers after up to a second).
 constexpr absl::Duration kAskAgain = absl::Seconds(5);
-constexpr uint32_t kAskDoublingsMax = 8;  // Each timeout doubles kAskAgain.
+constexpr absl::Duration kAskAgainMax = absl::Seconds(1280);  // Each timeout doubles kAskAgain.
 // Requests to create a group are repeated sooner, because a repetition has no effect.
 constexpr absl::Duration kCreateAgain = absl::Milliseconds(500);
 // Delay after a member has answered that it does not lead. There may be no leader at the moment: a
@@ -86,7 +87,7 @@ void GroupRequestClient::AskAgainAt(Asked& asked, base::MonotonicTime at) {
 
 void GroupRequestClient::SendTo(Asked& asked, NodeId to) {
   asked.asks = to;
-  AskAgainAt(asked, host_->Now() + kAskAgain * (1 << std::min(asked.timeouts, kAskDoublingsMax)));
+  AskAgainAt(asked, host_->Now() + base::Doubled(kAskAgain, asked.timeouts, kAskAgainMax));
   asked.timeout_at = asked.again_at;
   Request request{.id = asked.sent_as, .shard = host_->shard(), .what = {}, .ticket = asked.ticket};
   if (asked.effect == Effect::kChangesOnce && asked.ticket.IsNone()) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/back_off.h"
+
 namespace warren::replication {
 namespace {
 
@@ -45,7 +47,7 @@ std::vector<NodeId> RetryQueue::TryAgain(base::MonotonicTime now, SendFn send) {
       at = peers_.erase(at);
       continue;
     }
-    peer.pause = moved ? kPauseMin : std::min(peer.pause * 2, kPauseMax);
+    peer.pause = moved ? kPauseMin : base::Doubled(peer.pause, 1, kPauseMax);
     peer.again_at = now + peer.pause;
     ++at;
   }
