@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/synchronization/notification.h"
 
 #include "auth/cache_backend.h"
 #include "auth/guarded_backend.h"
@@ -15,23 +14,11 @@
 #include "auth/oauth/resource_server.h"
 #include "auth/pair_backend.h"
 #include "base/status_macros.h"
+#include "base/threads/awaited.h"
 #include "broker/access/catalog_backend.h"
 
 namespace warren::auth {
 namespace {
-
-// Calls begin(done), and returns the argument of done(). Guarded backends always answer.
-template <typename Result, typename Begin>
-Result AwaitAnswer(Begin begin) {
-  Result result;
-  absl::Notification answered;
-  begin([&](Result given) {
-    result = std::move(given);
-    answered.Notify();
-  });
-  answered.WaitForNotification();
-  return result;
-}
 
 // Tokens of the default provider have the backend "oauth2", and others also name their provider.
 std::string BackendOfFirstTokens(const oauth::Settings& settings) {
@@ -174,7 +161,7 @@ std::vector<Step> Backends::Explain(const broker::Credentials& credentials,
     const std::shared_ptr<broker::AuthBackend> backend = BackendOf(entry, Cache::kBypass);
     const std::string name = Describe(entry);
     const base::MonotonicTime began = clock_.Now();
-    const auto login = AwaitAnswer<broker::Login>(
+    const auto login = base::Await<broker::Login>(
         [&](broker::LoginFn done) { backend->LogIn(credentials, peer, std::move(done)); });
     steps.push_back({.backend = name,
                      .answer = {.is_error = login.is_error, .reason = login.why_not},
@@ -201,7 +188,7 @@ Step Backends::Ask(const broker::Principal& user, const broker::AccessRequest& r
   const broker::Decision decision = user.Decide(request, *topology, &rules);
   Step step{.backend = {}, .request = &request};
   if (decision == broker::Decision::kPending) {
-    step.answer = AwaitAnswer<broker::Answer>(
+    step.answer = base::Await<broker::Answer>(
         [&](broker::Principal::AnswerFn done) { user.Ask(request, std::move(done)); });
   } else {
     step.answer = {.is_allowed = decision == broker::Decision::kAllowed,

@@ -58,7 +58,10 @@ warren_test(
     containers/interval_set_run_list_test.cc
     containers/interval_set_test.cc
     containers/interval_set_tree_test.cc
+    threads/awaited_test.cc
     threads/mailbox_test.cc
+    threads/poll_test.cc
+    threads/repeating_thread_test.cc
     text/spelling_test.cc
     ordinal_test.cc
     text/percent_encoding_test.cc

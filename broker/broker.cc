@@ -12,10 +12,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 
 #include "base/status_macros.h"
-#include "broker/await_until.h"
+#include "base/threads/awaited.h"
+#include "base/threads/poll.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/resource_reader.h"
 #include "broker/ports/group_kinds.h"
@@ -84,16 +84,16 @@ uint64_t Random() {
 // its clients between two steps.
 void DoInSlices(replication::Node& node, ShardNo shard, absl::FunctionRef<void(Slice*)> step) {
   Slice slice;
-  absl::Notification done;
+  base::Awaited<> last_slice;
   std::function<void()> post_step = [&] {
-    node.Post(shard, [&](Shard&) {
+    node.Post(shard, [&, done = last_slice.Callback()](Shard&) {
       step(&slice);
-      if (slice.is_last()) return done.Notify();
+      if (slice.is_last()) return done();
       post_step();
     });
   };
   post_step();
-  done.WaitForNotification();
+  last_slice.Wait();
 }
 
 }  // namespace
@@ -181,13 +181,7 @@ void Broker::AwaitShards() {
 }
 
 absl::Status Broker::StartCatalog() {
-  absl::Status begun;
-  absl::Notification has_begun;
-  core_->BeginCatalog([&](const absl::Status& status) {
-    begun = status;
-    has_begun.Notify();
-  });
-  has_begun.WaitForNotification();
+  const auto begun = base::Await<absl::Status>([&](auto done) { core_->BeginCatalog(done); });
   WARREN_RETURN_IF_ERROR(begun, absl::StrCat(config_.data_label, ": the catalog"));
   const auto started = std::make_shared<base::Notification>();
   core_->BeginQueues([started] { started->Notify(); });
@@ -256,7 +250,8 @@ void Broker::Stop(absl::Duration within) {
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Post(shard, [target = &on(shard)](Shard&) { target->CloseConnections(); });
   }
-  if (!AwaitUntil(within, [this] { return core_->shared().counts.sockets() == 0; })) {
+  if (!base::PollUntil({.within = within},
+                       [this] { return core_->shared().counts.sockets() == 0; })) {
     logger_.Warning("broker.connections_left", {{"connections", core_->shared().counts.sockets()}});
   }
 }

@@ -14,11 +14,11 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 
 #include "base/back_off.h"
 #include "base/status_macros.h"
+#include "base/threads/awaited.h"
 #include "broker/broker.h"
 #include "broker/events/audit.h"
 #include "broker/ports/reply_status.h"
@@ -82,16 +82,9 @@ cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
       return outcome;
     }
   }
-  absl::Notification done;
-  core_->catalog().Submit(
-      0, std::move(command),
-      [&](cluster::Outcome answer) {
-        outcome = std::move(answer);
-        done.Notify();
-      },
-      by == nullptr ? "" : by->user());
-  done.WaitForNotification();
-  return outcome;
+  return base::Await<cluster::Outcome>([&](auto done) {
+    core_->catalog().Submit(0, std::move(command), done, by == nullptr ? "" : by->user());
+  });
 }
 
 void Broker::MakeWriter() {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/await_until.h"
+#include "base/threads/poll.h"
 #include "broker/broker.h"
 
 namespace warren::broker {
@@ -70,7 +70,7 @@ bool AwaitsMirrors(const cluster::Queue& queue) {
 // Clients of this node continue to publish while other members take over, so queues that are led
 // elsewhere remain available when this node stops.
 bool Broker::HandOver(absl::Duration within) {
-  const bool is_over = AwaitUntil(within, [this] {
+  const bool is_over = base::PollUntil({.within = within}, [this] {
     size_t led = 0;
     for (ShardNo shard = 0; shard < shards(); ++shard) {
       node_->Do(shard, [&](Shard&) { led += on(shard).HandOver(); });
@@ -176,7 +176,7 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
   // A member that was just added ignores the request until it has applied its own promotion and may
   // vote. The leader then cancels the transfer, so it is requested again.
   // If a third member wins the election, it hands over to the first member of the queue.
-  const bool is_over = AwaitUntil(timeout, [&] {
+  const bool is_over = base::PollUntil({.within = timeout}, [&] {
     node_->Do(node_->ShardOfGroup(queue.group), ask);
     return leader == to;
   });
@@ -197,7 +197,7 @@ absl::Status Broker::RemoveLeavingNode(NodeId leaver) {
     part = has ? Part::kHas : Part::kHasNone;
     if (has) group->RemoveMember(leaver);  // Refused while a change is pending.
   };
-  AwaitUntil(kRemovalTimeout, [&] {
+  base::PollUntil({.within = kRemovalTimeout}, [&] {
     node_->Do(core_->catalog().shard(), look);
     return part != Part::kHas;
   });

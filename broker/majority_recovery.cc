@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "broker/await_until.h"
+#include "base/threads/poll.h"
 #include "broker/broker.h"
 #include "broker/catalog/stranded.h"
 #include "broker/messages/message_position.h"
@@ -75,7 +75,7 @@ std::vector<absl::Status> Broker::GoOnAlone(const std::vector<GroupId>& groups) 
     }
     return true;
   };
-  if (AwaitUntil(kLeadTimeout, all_lead)) return results;
+  if (base::PollUntil({.within = kLeadTimeout}, all_lead)) return results;
   for (size_t i = 0; i < groups.size(); ++i) {
     const auto view = results[i].ok() ? ViewGroup(groups[i]) : std::nullopt;
     if (view && !view->leads)
@@ -95,7 +95,7 @@ size_t Broker::ResumeVoting() {
 absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {
   const auto submit = [this](const cluster::Command& command) {
     absl::Status status;
-    AwaitUntil(kForgetTimeout, [&] {
+    base::PollUntil({.within = kForgetTimeout}, [&] {
       status = Submit(command);
       return status.ok();
     });

@@ -7,7 +7,7 @@
 #include "absl/synchronization/notification.h"
 #include "gtest/gtest.h"
 
-#include "broker/await_until.h"
+#include "base/threads/poll.h"
 #include "broker/broker.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "tests/support/status_matchers.h"
@@ -42,7 +42,7 @@ class PartitionHandlerTest : public ::testing::Test {
                                    .serve = [this](ServiceState state) { state_ = state; }});
   }
   bool Reaches(ServiceState state) {
-    return AwaitUntil(absl::Seconds(30), [this, state] {
+    return base::PollUntil({.within = absl::Seconds(30)}, [this, state] {
       handler_->Look();
       return state_ == state;
     });

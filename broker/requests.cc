@@ -4,9 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "absl/synchronization/notification.h"
-
-#include "base/threads/notification.h"
+#include "base/threads/awaited.h"
 #include "broker/broker.h"
 #include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"
@@ -22,16 +20,9 @@ using replication::ShardNo;
 // Calls begin(shard, answer) on the shard and waits until answer(result) is called.
 template <typename Result, typename Begin>
 Result Await(replication::Node& node, ShardNo shard, Begin begin) {
-  Result result;
-  absl::Notification done;
-  node.Post(shard, [&](Shard& owner) {
-    begin(owner, [&](Result answer) {
-      result = std::move(answer);
-      done.Notify();
-    });
+  return base::Await<Result>([&](auto answer) {
+    node.Post(shard, [&begin, answer](Shard& owner) { begin(owner, answer); });
   });
-  done.WaitForNotification();
-  return result;
 }
 
 absl::StatusOr<uint64_t> Count(const DirectoryResult<MessagesGone>& result) {
@@ -44,17 +35,9 @@ absl::StatusOr<uint64_t> Count(const DirectoryResult<MessagesGone>& result) {
 template <typename Result, typename Begin>
 std::optional<Result> AwaitBackend(Begin begin) {
   constexpr absl::Duration kBackendTimeout = absl::Seconds(30);
-  struct Shared {
-    Result result{};
-    base::Notification done;
-  };
-  const auto answer = std::make_shared<Shared>();
-  begin([answer](Result result) {
-    answer->result = std::move(result);
-    answer->done.Notify();
-  });
-  const bool is_answered = answer->done.WaitFor(kBackendTimeout);
-  return is_answered ? std::optional(std::move(answer->result)) : std::nullopt;
+  base::Awaited<Result> answer;
+  begin(answer.Callback());
+  return answer.WaitFor(kBackendTimeout);
 }
 
 }  // namespace

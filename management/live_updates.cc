@@ -22,7 +22,6 @@
 
 #include "base/text/text.h"
 #include "base/text/utf8.h"
-#include "base/threads/thread_name.h"
 #include "management/http/gzip_stream.h"
 #include "management/http/reply.h"
 #include "management/http/url.h"
@@ -354,17 +353,14 @@ LiveUpdates::LiveUpdates(net::HttpHandler* next, net::HttpHandler* watches,
     : next_(*next), watches_(*watches), hub_(std::make_shared<Hub>(clock)) {}
 
 LiveUpdates::~LiveUpdates() {
-  if (thread_.joinable()) {
-    stopped_.Notify();
-    thread_.join();
-  }
+  thread_.reset();
   hub_->Close();
 }
 
 void LiveUpdates::Start() {
-  thread_ = std::thread([this] {
-    base::NameThisThread("live updates");
-    while (!stopped_.WaitFor(absl::Seconds(1))) RepeatDueRequests();
+  thread_.emplace("live updates", absl::Seconds(1), [this] {
+    RepeatDueRequests();
+    return absl::Seconds(1);
   });
 }
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <memory>
-#include <thread>
+#include <optional>
 
 #include "base/clock.h"
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 #include "management/route.h"
 #include "net/http/http_handler.h"
 
@@ -50,8 +50,7 @@ class LiveUpdates final : public net::HttpHandler {
   net::HttpHandler& next_;
   net::HttpHandler& watches_;
   const std::shared_ptr<Hub> hub_;
-  base::Notification stopped_;
-  std::thread thread_;
+  std::optional<base::RepeatingThread> thread_;
 };
 
 }  // namespace warren::management

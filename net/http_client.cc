@@ -17,11 +17,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/synchronization/notification.h"
 
 #include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "base/text/percent_encoding.h"
+#include "base/threads/awaited.h"
 #include "base/threads/thread_name.h"
 
 namespace warren::net {
@@ -354,14 +354,7 @@ HttpClient::CallId HttpClient::Send(HttpCall call, ReplyFn done) {
 }
 
 absl::StatusOr<HttpReply> HttpClient::SendAndWait(HttpCall call) {
-  absl::StatusOr<HttpReply> result;
-  absl::Notification done;
-  Send(std::move(call), [&](absl::StatusOr<HttpReply> reply) {
-    result = std::move(reply);
-    done.Notify();
-  });
-  done.WaitForNotification();
-  return result;
+  return base::Await<absl::StatusOr<HttpReply>>([&](auto done) { Send(std::move(call), done); });
 }
 
 void HttpClient::Cancel(CallId id) { thread_->Cancel(id); }

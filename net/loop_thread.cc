@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include "absl/synchronization/notification.h"
-
+#include "base/threads/awaited.h"
 #include "base/threads/thread_name.h"
 
 namespace warren::net {
@@ -60,12 +59,12 @@ void LoopThread::Stop() {
 }
 
 void LoopThread::Do(LoopTasks::Task task) {
-  absl::Notification done;
-  Post([&] {
+  base::Awaited<> end;
+  Post([&task, done = end.Callback()] {
     task();
-    done.Notify();
+    done();
   });
-  done.WaitForNotification();
+  end.Wait();
 }
 
 }  // namespace warren::net

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 
 #include "base/status_macros.h"
+#include "base/threads/awaited.h"
 #include "replication/log/disk/posix_file_system.h"
 
 namespace warren::replication {
@@ -271,20 +271,18 @@ absl::Status Node::RecoverGroups() {
     }
   }
   WARREN_RETURN_IF_ERROR(removed_groups_.Open(log_.get(), own, identity_.incarnation));
-  std::vector<absl::Status> results(shards_.size());
-  std::vector<absl::Notification> done(shards_.size());
+  std::vector<base::Awaited<absl::Status>> results(shards_.size());
   for (ShardNo shard = 0; shard < shards(); ++shard) {
-    Post(shard, [&, shard](Shard& owner) {
-      for (const log::RecoveredGroup* group : found[shard]) {
-        results[shard] = owner.Recover(*group);
-        if (!results[shard].ok()) break;
+    Post(shard, [&groups = found[shard], done = results[shard].Callback()](Shard& owner) {
+      for (const log::RecoveredGroup* group : groups) {
+        if (absl::Status status = owner.Recover(*group); !status.ok()) return done(status);
       }
-      done[shard].Notify();
+      done(absl::OkStatus());
     });
   }
-  for (absl::Notification& each : done) each.WaitForNotification();
-  for (const absl::Status& result : results) WARREN_RETURN_IF_ERROR(result);
-  return absl::OkStatus();
+  absl::Status first_error;
+  for (base::Awaited<absl::Status>& result : results) first_error.Update(result.Wait());
+  return first_error;
 }
 
 void Node::Stop() {
@@ -319,12 +317,12 @@ size_t Node::QueuedBytesFor(NodeId peer) const {
 void Node::Post(ShardNo shard, ShardTask task) { shards_[shard]->Post(std::move(task)); }
 
 void Node::Do(ShardNo shard, absl::AnyInvocable<void(Shard&)> task) {
-  absl::Notification done;
-  Post(shard, [&](Shard& owner) {
+  base::Awaited<> end;
+  Post(shard, [&task, done = end.Callback()](Shard& owner) {
     task(owner);
-    done.Notify();
+    done();
   });
-  done.WaitForNotification();
+  end.Wait();
 }
 
 absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& members,
@@ -338,38 +336,27 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
   spec.durability = options.durability;
   WARREN_RETURN_IF_ERROR(Validate(spec));
 
-  absl::Notification done;
-  absl::Status result;
-  Post(ShardOfGroup(group), [&](Shard& shard) {
-    shard.CreateOnAll(std::move(spec), options.timeout, [&](absl::Status created) {
-      if (!created.ok()) {
-        result = std::move(created);
-        return done.Notify();
-      }
+  base::Awaited<absl::Status> result;
+  Post(ShardOfGroup(group), [&, done = result.Callback()](Shard& shard) {
+    shard.CreateOnAll(std::move(spec), options.timeout, [&, done](absl::Status created) {
+      if (!created.ok()) return done(std::move(created));
       shard.Ask(group, members, queue::Configure{.config = config}, options.timeout,
-                [&](const Reply& reply) {
-                  result = absl::Status(reply.code, reply.text);
-                  done.Notify();
-                });
+                [done](const Reply& reply) { done(absl::Status(reply.code, reply.text)); });
     });
   });
-  done.WaitForNotification();
-  return result;
+  return result.Wait();
 }
 
 absl::Status Node::DeleteQueue(GroupId group, const std::vector<NodeId>& members,
                                absl::Duration timeout) {
   constexpr absl::Duration kPause = absl::Milliseconds(20);
   for (;; timeout -= kPause) {
-    absl::Notification done;
-    absl::Status result;
-    Post(ShardOfGroup(group), [&](Shard& shard) {
-      shard.Ask(group, members, queue::Remove{}, timeout, [&](const Reply& reply) {
-        result = absl::Status(reply.code, reply.text);
-        done.Notify();
-      });
+    base::Awaited<absl::Status> answer;
+    Post(ShardOfGroup(group), [&, done = answer.Callback()](Shard& shard) {
+      shard.Ask(group, members, queue::Remove{}, timeout,
+                [done](const Reply& reply) { done(absl::Status(reply.code, reply.text)); });
     });
-    done.WaitForNotification();
+    absl::Status result = answer.Wait();
     if (!absl::IsCancelled(result)) return result;
     if (timeout <= kPause) return absl::DeadlineExceededError(result.message());
     absl::SleepFor(kPause);

@@ -37,17 +37,10 @@ ServiceManager ReadServiceManager() {
 ServiceNotifier::ServiceNotifier(ServiceManager manager, std::function<bool()> is_alive)
     : manager_(std::move(manager)) {
   if (manager_.socket.empty() || manager_.watchdog <= absl::ZeroDuration()) return;
-  watchdog_ = std::thread([this, is_alive = std::move(is_alive)] {
-    do {
-      if (is_alive()) Send("WATCHDOG=1");
-    } while (!over_.WaitFor(manager_.watchdog / 2));
+  watchdog_.emplace("watchdog", absl::ZeroDuration(), [this, is_alive = std::move(is_alive)] {
+    if (is_alive()) Send("WATCHDOG=1");
+    return manager_.watchdog / 2;
   });
-}
-
-ServiceNotifier::~ServiceNotifier() {
-  if (!watchdog_.joinable()) return;
-  over_.Notify();
-  watchdog_.join();
 }
 
 void ServiceNotifier::Send(std::string_view state) const {

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 
 #include "absl/time/time.h"
 
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 
 namespace warren::server {
 
@@ -30,7 +30,6 @@ ServiceManager ReadServiceManager();
 class ServiceNotifier {
  public:
   ServiceNotifier(ServiceManager manager, std::function<bool()> is_alive);
-  ~ServiceNotifier();
   ServiceNotifier(const ServiceNotifier&) = delete;
   ServiceNotifier& operator=(const ServiceNotifier&) = delete;
 
@@ -39,8 +38,7 @@ class ServiceNotifier {
 
  private:
   const ServiceManager manager_;
-  base::Notification over_;
-  std::thread watchdog_;
+  std::optional<base::RepeatingThread> watchdog_;
 };
 
 }  // namespace warren::server

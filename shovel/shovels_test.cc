@@ -12,7 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/await_until.h"
+#include "base/threads/poll.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/configured_shovel.h"
@@ -69,7 +69,7 @@ class ShovelsTest : public ::testing::Test {
     return broker_->topology()->FindVhost("/")->FindParameter(kComponent, "s") != nullptr;
   }
   static bool Await(absl::FunctionRef<bool()> condition) {
-    return broker::AwaitUntil(absl::Seconds(30), condition);
+    return base::PollUntil({.within = absl::Seconds(30)}, condition);
   }
   static uint32_t Length(NodeClient* client, const std::string& queue) {
     return client->Call<amqp::QueueDeclareOk>(amqp::QueueDeclare{.queue = queue, .durable = true})

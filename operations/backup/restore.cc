@@ -18,7 +18,7 @@
 
 #include "base/back_off.h"
 #include "base/status_macros.h"
-#include "base/threads/notification.h"
+#include "base/threads/awaited.h"
 #include "base/threads/thread_name.h"
 #include "broker/dead_letters/waiting_queue.h"
 #include "broker/messages/message.h"
@@ -333,21 +333,12 @@ class Restoring {
   }
 
   absl::StatusOr<standby::CopyAnswer> Call(standby::CopyCall call) {
-    struct Awaited {
-      absl::StatusOr<standby::CopyAnswer> answer;
-      base::Notification done;
-    };
-    const auto awaited = std::make_shared<Awaited>();
+    base::Awaited<absl::StatusOr<standby::CopyAnswer>> answer;
     broker_.WithSites([&](broker::SiteHost& host) {
       if (call.take_over) call.take_over->now = host.context().Now();
-      host.context().Call(*queue_, call, kCopyCallTimeout,
-                          [awaited](absl::StatusOr<standby::CopyAnswer> answer) {
-                            awaited->answer = std::move(answer);
-                            awaited->done.Notify();
-                          });
+      host.context().Call(*queue_, call, kCopyCallTimeout, answer.Callback());
     });
-    if (!awaited->done.WaitFor(kRestoreStepTimeout)) return QueueDoesNotAnswer(*queue_);
-    return std::move(awaited->answer);
+    return answer.WaitFor(kRestoreStepTimeout).value_or(QueueDoesNotAnswer(*queue_));
   }
 
   // The policies may have changed since the backup. Limits that are too low for the restored

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/logging/logger.h"
+#include "base/threads/poll.h"
 #include "broker/broker.h"
 #include "broker/member_list.h"
 #include "operations/context/host.h"
@@ -64,6 +65,17 @@ struct Context {
   std::optional<absl::Duration> node_timeout{};         // See Host::AskOthers().
   absl::Duration time_left = absl::InfiniteDuration();  // Of the caller, when it called.
   std::function<bool()> is_cancelled = [] { return false; };
+
+  // Returns true as soon as is_done() does; false when the time is over, or the caller has gone.
+  bool PollUntil(base::Polling polling, absl::FunctionRef<bool()> is_done) const {
+    bool holds = false;
+    const auto is_over = [&] {
+      holds = is_done();
+      return holds || is_cancelled();
+    };
+    base::PollUntil(polling, is_over, clock);
+    return holds;
+  }
 
   // Asks this node and all other running nodes, and logs failures. The absence of a row proves
   // nothing while a node is missing. With Question::node, only that node can be missing.

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "base/threads/notification.h"
+#include "base/threads/awaited.h"
 #include "base/threads/timed_wait.h"
 #include "cluster/access/fingerprint.h"
 #include "operations/messages/queue_requests.h"
@@ -135,20 +135,9 @@ void MessageMover::Acknowledge(std::span<const queue::OrderKey> keys) {
 }
 
 absl::Status MessageMover::AwaitAcknowledgements() {
-  struct Shared {
-    broker::CaughtUp result = broker::CaughtUp::kLost;
-    base::Notification done;
-  };
-  const auto shared = std::make_shared<Shared>();
-  OnShard([&] {
-    broker_.on(shard_).handles().CatchUp(queue_->group, [shared](broker::CaughtUp result) {
-      shared->result = result;
-      shared->done.Notify();
-    });
-  });
-  if (!shared->done.WaitFor(timeout_) || shared->result != broker::CaughtUp::kExecuted) {
-    Fail(QueueDoesNotAnswer(*queue_));
-  }
+  base::Awaited<broker::CaughtUp> result;
+  OnShard([&] { broker_.on(shard_).handles().CatchUp(queue_->group, result.Callback()); });
+  if (result.WaitFor(timeout_) != broker::CaughtUp::kExecuted) Fail(QueueDoesNotAnswer(*queue_));
   return status();
 }
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/threads/notification.h"
+#include "base/threads/awaited.h"
 
 namespace warren::operations {
 namespace {
@@ -18,7 +18,6 @@ std::vector<replication::Reply> AskLeader(broker::Broker& broker, const cluster:
   struct Gathered {
     std::vector<replication::Reply> replies;
     size_t answered = 0;
-    base::Notification done;
   };
   if (questions.empty()) return {};
   const auto gathered = std::make_shared<Gathered>();
@@ -28,14 +27,14 @@ std::vector<replication::Reply> AskLeader(broker::Broker& broker, const cluster:
     timeout *= shard.timeout_factor();
     for (size_t i = 0; i < questions.size(); ++i) {
       shard.Ask(queue.group, queue.members, std::move(questions[i]), timeout,
-                [shared, i](replication::Reply reply) {
-                  shared->replies[i] = std::move(reply);
-                  if (++shared->answered == shared->replies.size()) shared->done.Notify();
+                [gathered, i, done = all.Callback()](replication::Reply reply) {
+                  gathered->replies[i] = std::move(reply);
+                  if (++gathered->answered == gathered->replies.size()) done();
                 });
     }
   });
-  if (!shared->done.WaitFor(2 * timeout)) return {};
-  return std::move(shared->replies);
+  if (!all.WaitFor(2 * timeout)) return {};
+  return std::move(gathered->replies);
 }
 
 template <typename Answer>

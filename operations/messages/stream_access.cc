@@ -18,12 +18,6 @@ constexpr absl::Duration kStreamTimeout = absl::Seconds(10);
 
 }  // namespace
 
-template <typename T>
-struct StreamAccess::Awaited {
-  absl::StatusOr<T> result;
-  base::Notification done;
-};
-
 // A subscription whose chunks another thread takes. The members belong to the shard.
 class StreamAccess::Reader final : public broker::StreamSubscription::Listener {
  public:
@@ -106,23 +100,17 @@ absl::Status StreamAccess::NoAnswer() const {
 }
 
 template <typename T, typename Ask>
-std::shared_ptr<StreamAccess::Awaited<T>> StreamAccess::Begin(Ask ask) {
-  auto answer = std::make_shared<Awaited<T>>();
-  OnShard([&](StreamHandle& handle) {
-    ask(handle, [answer](absl::StatusOr<T> result) {
-      answer->result = std::move(result);
-      answer->done.Notify();
-    });
-  });
+StreamAccess::Answer<T> StreamAccess::Begin(Ask ask) {
+  Answer<T> answer;
+  OnShard([&](StreamHandle& handle) { ask(handle, answer.Callback()); });
   return answer;
 }
 
 template <typename T>
-absl::StatusOr<T> StreamAccess::Await(const std::shared_ptr<Awaited<T>>& answer,
-                                      absl::Duration timeout) const {
-  if (!answer->done.WaitFor(timeout) || absl::IsUnavailable(answer->result.status()))
-    return NoAnswer();
-  return std::move(answer->result);
+absl::StatusOr<T> StreamAccess::Await(Answer<T> answer, absl::Duration timeout) const {
+  std::optional<absl::StatusOr<T>> result = answer.WaitFor(timeout);
+  if (!result || absl::IsUnavailable(result->status())) return NoAnswer();
+  return *std::move(result);
 }
 
 absl::StatusOr<broker::StreamStatus> StreamAccess::GetStatus() {
@@ -133,7 +121,7 @@ std::vector<absl::StatusOr<broker::StreamStatus>> StreamAccess::GetStatuses(
     broker::Broker* broker, const std::vector<broker::QueuePointer>& streams,
     absl::Duration timeout) {
   std::vector<std::unique_ptr<StreamAccess>> accesses;
-  std::vector<std::shared_ptr<Awaited<broker::StreamStatus>>> answers;
+  std::vector<Answer<broker::StreamStatus>> answers;
   for (const broker::QueuePointer& queue : streams) {
     accesses.push_back(std::make_unique<StreamAccess>(broker, queue));
     answers.push_back(

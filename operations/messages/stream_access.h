@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
+#include "base/threads/awaited.h"
 #include "broker/broker.h"
 #include "broker/ports/stream_handle.h"
 
@@ -45,12 +46,12 @@ class StreamAccess {
 
  private:
   template <typename T>
-  struct Awaited;
+  using Answer = base::Awaited<absl::StatusOr<T>>;
   class Reader;
   template <typename T, typename Ask>
-  std::shared_ptr<Awaited<T>> Begin(Ask ask);
+  Answer<T> Begin(Ask ask);
   template <typename T>
-  absl::StatusOr<T> Await(const std::shared_ptr<Awaited<T>>& answer, absl::Duration timeout) const;
+  absl::StatusOr<T> Await(Answer<T> answer, absl::Duration timeout) const;
   void OnShard(absl::FunctionRef<void(broker::StreamHandle&)> task);
   absl::Status NoAnswer() const;
 

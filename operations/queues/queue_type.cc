@@ -127,16 +127,16 @@ bool AwaitMembersOfNewType(const Context& context, const TypeChange& change) {
   const cluster::Queue& queue = change.after;
   const base::MonotonicTime until =
       context.clock.Now() + std::min(kReplicasOfNewTypeTimeout, context.time_left / 2);
-  while (context.clock.Now() < until && !context.is_cancelled()) {
-    broker::QueuePointer now;
-    if (!context.FindQueue(queue.vhost, queue.name, &now).ok()) return false;
-    if (HasMembersOfItsType(*now, context.Nodes())) {
-      return AwaitMembers(context, queue, until - context.clock.Now()).ok() &&
-             now->members.size() >= std::min<size_t>(now->target_group_size, change.nodes);
-    }
-    absl::SleepFor(kReplicasOfNewTypeInterval);
-  }
-  return false;
+  broker::QueuePointer now;
+  bool is_gone = false;
+  const base::Polling polling{.within = until - context.clock.Now(),
+                              .every = kReplicasOfNewTypeInterval};
+  const bool is_over = context.PollUntil(polling, [&] {
+    is_gone = !context.FindQueue(queue.vhost, queue.name, &now).ok();
+    return is_gone || HasMembersOfItsType(*now, context.Nodes());
+  });
+  return is_over && !is_gone && AwaitMembers(context, queue, until - context.clock.Now()).ok() &&
+         now->members.size() >= std::min<size_t>(now->target_group_size, change.nodes);
 }
 
 }  // namespace

@@ -165,18 +165,18 @@ bool LagsBehindCatalog(const Context& context, const cluster::Queue& queue,
 
 absl::Status AwaitMove(const Context& context, const cluster::Queue& queue, absl::Duration timeout,
                        absl::FunctionRef<bool(const Context&, const cluster::Queue&)> has_ended) {
-  const base::Clock& clock = context.clock;
-  const base::MonotonicTime until = clock.Now() + std::min(timeout, context.time_left);
-  while (clock.Now() < until && !context.is_cancelled()) {
+  bool is_gone = false;
+  const base::Polling polling{.within = std::min(timeout, context.time_left),
+                              .every = kPlacementLookInterval};
+  const bool is_over = context.PollUntil(polling, [&] {
     broker::QueuePointer now;
-    const bool is_there = context.FindQueue(queue.vhost, queue.name, &now).ok();
-    if (!is_there || now->group != queue.group) {
-      return absl::NotFoundError(
-          absl::StrCat("queue '", queue.name, "' was deleted during the move"));
-    }
-    if (has_ended(context, *now)) return absl::OkStatus();
-    absl::SleepFor(kPlacementLookInterval);
-  }
+    is_gone = !context.FindQueue(queue.vhost, queue.name, &now).ok() || now->group != queue.group;
+    return is_gone || has_ended(context, *now);
+  });
+  if (is_gone)
+    return absl::NotFoundError(
+        absl::StrCat("queue '", queue.name, "' was deleted during the move"));
+  if (is_over) return absl::OkStatus();
   return absl::DeadlineExceededError(
       absl::StrCat("queue '", queue.name,
                    "' is still being moved, or has no leader; quorum_status shows its members"));

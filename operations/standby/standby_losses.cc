@@ -7,7 +7,7 @@
 #include "absl/time/clock.h"
 
 #include "base/status_macros.h"
-#include "base/threads/notification.h"
+#include "base/threads/awaited.h"
 #include "broker/standby/host/site_host.h"
 #include "broker/standby/roles.h"
 #include "operations/standby/standby.h"
@@ -22,34 +22,24 @@ constexpr absl::Duration kSitesLookInterval = absl::Milliseconds(100);
 // Calls start(sites, done) on the catalog's shard, and returns what it passes to done().
 template <typename Result, typename StartFn>
 absl::StatusOr<Result> AwaitSites(const Context& context, StartFn start) {
-  struct Awaited {
-    base::Notification has_ended{};
-    absl::StatusOr<Result> result{};
-  };
-  const auto awaited = std::make_shared<Awaited>();
+  base::Awaited<absl::StatusOr<Result>> awaited;
   const base::MonotonicTime begin = context.clock.Now();
-  context.broker.WithSites([&](broker::SiteHost& sites) {
-    start(sites, [awaited](absl::StatusOr<Result> result) {
-      awaited->result = std::move(result);
-      awaited->has_ended.Notify();
-    });
-  });
-  while (!awaited->has_ended.WaitFor(kSitesLookInterval)) {
+  context.broker.WithSites([&](broker::SiteHost& sites) { start(sites, awaited.Callback()); });
+  while (true) {
+    if (auto result = awaited.WaitFor(kSitesLookInterval)) return *std::move(result);
     if (context.is_cancelled() || context.clock.Now() - begin >= context.time_left)
       return absl::DeadlineExceededError("it has not ended yet; repeat the request");
   }
-  return std::move(awaited->result);
 }
 
 absl::StatusOr<broker::RejoinPlan> AskForRejoinPlan(const Context& context) {
-  const base::MonotonicTime begin = context.clock.Now();
-  while (true) {
-    absl::StatusOr<broker::RejoinPlan> plan = AwaitSites<broker::RejoinPlan>(
+  absl::StatusOr<broker::RejoinPlan> plan;
+  context.PollUntil({.within = kRejoinAsksFor, .every = 5 * kSitesLookInterval}, [&] {
+    plan = AwaitSites<broker::RejoinPlan>(
         context, [](broker::SiteHost& sites, auto done) { sites.rejoin().Plan(std::move(done)); });
-    if (!absl::IsUnavailable(plan.status()) || context.clock.Now() - begin >= kRejoinAsksFor)
-      return plan;
-    absl::SleepFor(5 * kSitesLookInterval);
-  }
+    return !absl::IsUnavailable(plan.status());
+  });
+  return plan;
 }
 
 absl::StatusOr<broker::QueuePointer> FindSetAside(const Context& context, uint64_t id) {

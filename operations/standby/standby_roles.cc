@@ -33,7 +33,6 @@ using cluster::Site;
 using cluster::SiteRole;
 using IncompleteQueue = api::StandbyStatus::IncompleteQueue;
 
-constexpr absl::Duration kRoleLookInterval = absl::Milliseconds(5);
 constexpr absl::Duration kProtocolTimeout = absl::Seconds(10);  // A new cluster needs a second.
 constexpr absl::Duration kCopyTimeout = absl::Seconds(3);
 constexpr absl::Duration kDisconnectTimeout = absl::Seconds(3);
@@ -59,21 +58,11 @@ std::string NewSecret() {
   return secret.starts_with('-') ? NewSecret() : secret;  // It must not look like an option.
 }
 
-// Returns false after `within`, or when the caller has gone.
-bool AwaitThat(const Context& context, absl::Duration within, absl::FunctionRef<bool()> is_true) {
-  const base::MonotonicTime begin = context.clock.Now();
-  while (!is_true()) {
-    if (context.is_cancelled() || context.clock.Now() - begin >= within) return false;
-    absl::SleepFor(kRoleLookInterval);
-  }
-  return true;
-}
-
 absl::Status AwaitProtocol(const Context& context) {
   const auto is_new = [&context] {
     return context.broker.topology()->settings().protocol >= replication::kProtocolCopies;
   };
-  if (AwaitThat(context, kProtocolTimeout, is_new)) return absl::OkStatus();
+  if (context.PollUntil({.within = kProtocolTimeout}, is_new)) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "a node of this cluster is down or has an older version; start and upgrade all nodes first");
 }
@@ -151,11 +140,12 @@ absl::StatusOr<Site> AwaitActive(const Context& context,
     topology = context.broker.topology();
     return topology->site().ServesClients() || has_failed(topology->site());
   };
-  if (!AwaitThat(context, context.time_left, has_ended))
+  if (!context.PollUntil({.within = context.time_left}, has_ended))
     return absl::DeadlineExceededError("this site is not active yet");
   if (topology->site().ServesClients()) {
-    AwaitThat(context, kPortsTimeout,
-              [&context] { return context.host.WhyNotReady() == context.host.WhyNotOperable(); });
+    context.PollUntil({.within = kPortsTimeout}, [&context] {
+      return context.host.WhyNotReady() == context.host.WhyNotOperable();
+    });
   }
   return topology->site();
 }
@@ -349,7 +339,8 @@ absl::Status CheckSplitOff(const Context& context) {
   }
   if (context.broker.topology()->settings().protocol < replication::kProtocolEras)
     return absl::FailedPreconditionError("first upgrade all nodes of this cluster");
-  if (AwaitThat(context, kDisconnectTimeout, [&] { return !GetStandby(context).has_peer_epoch(); }))
+  if (context.PollUntil({.within = kDisconnectTimeout},
+                        [&] { return !GetStandby(context).has_peer_epoch(); }))
     return absl::OkStatus();
   return absl::FailedPreconditionError(
       "the active site is connected; first run `warrenctl standby stop` there");
@@ -376,7 +367,7 @@ std::vector<std::string> ListOwnAddresses(const Context& context, uint16_t usual
   std::map<std::string, api::Listener> listeners;  // By node. They open just after the pairing.
   Context brief = context;
   brief.node_timeout = kPortsTimeout;
-  AwaitThat(context, kPortsTimeout, [&] {
+  context.PollUntil({.within = kPortsTimeout}, [&] {
     const Report report = brief.AskAll(Question::TOTALS).all;
     for (const reports::Node& node : report.nodes()) {
       const auto found = std::ranges::find(node.listeners(), "standby", &api::Listener::protocol);

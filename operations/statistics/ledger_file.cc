@@ -4,7 +4,6 @@
 
 #include "base/coding.h"
 #include "base/crc32c.h"
-#include "base/threads/thread_name.h"
 #include "operations/statistics/balance.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/log/disk/replace_file.h"
@@ -32,21 +31,18 @@ absl::StatusOr<reports::Accounts> ReadAccounts(const std::string& directory) {
 }  // namespace
 
 LedgerFile::~LedgerFile() {
-  if (!thread_.joinable()) return;
-  stopped_.Notify();
-  thread_.join();
+  if (!thread_) return;
+  thread_.reset();
+  Save();
 }
 
 void LedgerFile::Start() {
   const absl::MutexLock lock(&mutex_);
   state_ = State::kStarted;
-  thread_ = std::thread([this] {
-    base::NameThisThread("losses");
-    while (!stopped_.WaitFor(kInterval)) {
-      Load();
-      Save();
-    }
+  thread_.emplace("losses", kInterval, [this] {
+    Load();
     Save();
+    return kInterval;
   });
 }
 

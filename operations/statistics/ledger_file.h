@@ -3,14 +3,13 @@
 
 #include <cstdint>
 #include <optional>
-#include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 
 #include "base/logging/logger.h"
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 #include "broker/accounting/loss_ledger.h"
 #include "operations/context/host.h"
 
@@ -42,8 +41,7 @@ class LedgerFile {
   enum class State : uint8_t { kIdle, kStarted, kLoaded };
   State state_ ABSL_GUARDED_BY(mutex_) = State::kIdle;
   uint64_t saved_version_ = 0;
-  base::Notification stopped_;
-  std::thread thread_;
+  std::optional<base::RepeatingThread> thread_;
 };
 
 }  // namespace warren::operations

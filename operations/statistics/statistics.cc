@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/threads/thread_name.h"
 #include "operations/statistics/outcomes.h"
 #include "operations/statistics/stream_lag.h"
 
@@ -73,19 +72,13 @@ void SampleClients(broker::Broker* broker, Sample* sample) {
 
 void Statistics::Start(absl::Duration interval) {
   const absl::Duration rounded = absl::Ceil(std::max(interval, kInterval), kInterval);
-  thread_ = std::thread([this, rounded] {
-    base::NameThisThread("statistics");
-    do {
-      TakeSample();
-    } while (!stopped_.WaitFor(UntilNext(rounded, clock_.WallNow())));
+  thread_.emplace("statistics", absl::ZeroDuration(), [this, rounded] {
+    TakeSample();
+    return UntilNext(rounded, clock_.WallNow());
   });
 }
 
-void Statistics::Stop() {
-  if (!thread_.joinable()) return;
-  stopped_.Notify();
-  thread_.join();
-}
+void Statistics::Stop() { thread_.reset(); }
 
 void Statistics::TakeSample() {
   const base::MonotonicTime begin = clock_.Now();

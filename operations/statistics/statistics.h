@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <thread>
+#include <optional>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/histogram.h"
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 #include "broker/broker.h"
 #include "operations/statistics/samples.h"
 
@@ -78,8 +78,7 @@ class Statistics {
       std::make_shared<const Samples>();
   base::MonotonicTime sampled_at_ ABSL_GUARDED_BY(mutex_);
   base::Histogram message_ages_ ABSL_GUARDED_BY(mutex_);
-  base::Notification stopped_;
-  std::thread thread_;
+  std::optional<base::RepeatingThread> thread_;
 };
 
 }  // namespace warren::operations

@@ -11,8 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/threads/thread_name.h"
-
 namespace warren::server {
 namespace {
 
@@ -42,27 +40,19 @@ StatsdExporter::StatsdExporter(const StatsdSettings& settings, const std::string
       prefix_(settings.prefix.empty() ? node_name : settings.prefix),
       collect_(std::move(collect)),
       log_(std::move(log)),
-      thread_([this] { Run(); }) {}
+      thread_("statsd", absl::ZeroDuration(), [this] {
+        SendSample();
+        return settings_.interval;
+      }) {}
 
-StatsdExporter::~StatsdExporter() {
-  stopped_.Notify();
-  thread_.join();
-}
-
-void StatsdExporter::Run() {
-  base::NameThisThread("statsd");
-  broker::Counters before;
-  bool has_failed = false;
-  do {
-    const StatsdSample sample = collect_();
-    const absl::Status sent =
-        Send(settings_, StatsdDatagrams(StatsdLines(prefix_, sample, before)));
-    if (!sent.ok() && !has_failed) {
-      log_.Warning("statsd.not_sent", {{"host", settings_.host}, {"why", sent.ToString()}});
-    }
-    has_failed = !sent.ok();
-    if (sent.ok()) before = sample.node.totals.counters;
-  } while (!stopped_.WaitFor(settings_.interval));
+void StatsdExporter::SendSample() {
+  const StatsdSample sample = collect_();
+  const absl::Status sent = Send(settings_, StatsdDatagrams(StatsdLines(prefix_, sample, sent_)));
+  if (!sent.ok() && !has_failed_) {
+    log_.Warning("statsd.not_sent", {{"host", settings_.host}, {"why", sent.ToString()}});
+  }
+  has_failed_ = !sent.ok();
+  if (sent.ok()) sent_ = sample.node.totals.counters;
 }
 
 }  // namespace warren::server

@@ -3,10 +3,9 @@
 
 #include <functional>
 #include <string>
-#include <thread>
 
 #include "base/logging/logger.h"
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 #include "server/config/config.h"
 #include "server/monitoring/statsd_lines.h"
 
@@ -21,19 +20,19 @@ class StatsdExporter {
   // Starts immediately. `collect` is called on the exporter's thread until the destructor returns.
   StatsdExporter(const StatsdSettings& settings, const std::string& node_name,
                  std::function<StatsdSample()> collect, base::Logger log);
-  ~StatsdExporter();
   StatsdExporter(const StatsdExporter&) = delete;
   StatsdExporter& operator=(const StatsdExporter&) = delete;
 
  private:
-  void Run();
+  void SendSample();
 
   const StatsdSettings settings_;
   const std::string prefix_;
   const std::function<StatsdSample()> collect_;
   const base::Logger log_;
-  base::Notification stopped_;
-  std::thread thread_;  // Last, because it uses the other members.
+  broker::Counters sent_;
+  bool has_failed_ = false;
+  base::RepeatingThread thread_;  // Last, because it uses the other members.
 };
 
 }  // namespace warren::server

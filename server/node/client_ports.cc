@@ -7,7 +7,6 @@
 #include "base/process/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "base/text/text.h"
-#include "base/threads/thread_name.h"
 
 namespace warren::server {
 namespace {
@@ -61,10 +60,7 @@ ClientPorts::ClientPorts(const Config* config, const PluginSwitches* plugins, ba
   }
 }
 
-ClientPorts::~ClientPorts() {
-  ends_.Notify();
-  if (retries_.joinable()) retries_.join();
-}
+ClientPorts::~ClientPorts() { retries_.reset(); }
 
 const net::SocketPlan* ClientPorts::plan() const { return &parts_.front()->plan; }
 
@@ -158,20 +154,19 @@ absl::Status ClientPorts::Update(Part* part) {
 
 void ClientPorts::RetryLater() {
   lacks_descriptors_ = true;
-  if (retries_.joinable()) return;
-  retries_ = std::thread([this] {
-    base::NameThisThread("client ports");
-    while (!ends_.WaitFor(absl::Seconds(1))) {
-      const std::lock_guard lock(changing_);
-      if (!accepts_ || !lacks_descriptors_) continue;
-      bool still_lacks = false;
-      for (const std::unique_ptr<Part>& part : parts_) {
-        const absl::Status status = Update(part.get());
-        still_lacks = still_lacks || absl::IsResourceExhausted(status);
-        if (!status.ok()) log_.Error("listener.not_opened", {{"why", status.ToString()}});
-      }
-      lacks_descriptors_ = still_lacks;
+  if (retries_) return;
+  static constexpr absl::Duration kPause = absl::Seconds(1);
+  retries_.emplace("client ports", kPause, [this] {
+    const std::lock_guard lock(changing_);
+    if (!accepts_ || !lacks_descriptors_) return kPause;
+    bool still_lacks = false;
+    for (const std::unique_ptr<Part>& part : parts_) {
+      const absl::Status status = Update(part.get());
+      still_lacks = still_lacks || absl::IsResourceExhausted(status);
+      if (!status.ok()) log_.Error("listener.not_opened", {{"why", status.ToString()}});
     }
+    lacks_descriptors_ = still_lacks;
+    return kPause;
   });
 }
 

@@ -5,11 +5,11 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
-#include "base/threads/notification.h"
+#include "base/threads/repeating_thread.h"
 #include "broker/broker.h"
 #include "net/sockets/half_open.h"
 #include "net/sockets/listeners.h"
@@ -63,8 +63,7 @@ class ClientPorts {
   bool accepts_ = false;
   mutable std::mutex ports_mutex_;  // Guards Part::ports.
   std::atomic<bool> lacks_descriptors_ = false;
-  base::Notification ends_;
-  std::thread retries_;  // Starts when it is first needed.
+  std::optional<base::RepeatingThread> retries_;  // Starts when it is first needed.
 };
 
 }  // namespace warren::server

@@ -156,11 +156,11 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     admin_.Announce(*call, "maintenance.draining");
     absl::Status drained = admin_.platform().drain(timeout);
     std::vector<api::CriticalQueue> critical;
-    do {
-      critical = operations::ListCritical(admin_.For(*call), Self());
-      if (critical.empty()) break;
-      absl::SleepFor(absl::Milliseconds(100));
-    } while (clock.Now() < until && !call->IsCancelled());
+    admin_.For(*call).PollUntil({.within = until - clock.Now(), .every = absl::Milliseconds(100)},
+                                [&] {
+                                  critical = operations::ListCritical(admin_.For(*call), Self());
+                                  return critical.empty();
+                                });
     // A node that stops no longer reports its links.
     if (drained.ok() && host().links() == nullptr)
       drained = absl::UnavailableError("the node was told to stop while it may still be needed");
@@ -333,15 +333,14 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     }
     begin.round = before->round() + 1;
     admin_.broker().Execute(cluster::Propose{begin});
-    const base::Clock& clock = *admin_.platform().clock;
-    const base::MonotonicTime until =
-        clock.Now() + std::min(kHealTimeout, admin_.For(call).time_left);
-    while (clock.Now() < until && !call.IsCancelled()) {
+    const operations::Context context = admin_.For(call);
+    const auto is_healed = [&] {
       const std::shared_ptr<const cluster::Healing> now = admin_.broker().healing();
-      const bool is_idle = std::holds_alternative<cluster::Healing::Idle>(now->phase());
-      if (now->round() >= begin.round && is_idle) return absl::OkStatus();
-      absl::SleepFor(absl::Milliseconds(20));
-    }
+      return now->round() >= begin.round &&
+             std::holds_alternative<cluster::Healing::Idle>(now->phase());
+    };
+    if (context.PollUntil({.within = std::min(kHealTimeout, context.time_left)}, is_healed))
+      return absl::OkStatus();
     return absl::DeadlineExceededError(
         "healing has started but is not complete yet; healing_history shows the result when it is "
         "complete");
