@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <fstream>
 #include <optional>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -126,10 +124,6 @@ PluginState OwnState(const Plugin& plugin, const PluginChoices& choices) {
   return plugin.is_built_in ? PluginState::kImplicit : PluginState::kDisabled;
 }
 
-std::filesystem::path FileIn(const std::string& data_directory) {
-  return std::filesystem::path(data_directory) / "plugin_choices";
-}
-
 }  // namespace
 
 std::span<const Plugin> AllPlugins() { return kPlugins; }
@@ -178,7 +172,7 @@ PluginState StateOf(std::string_view name, const PluginChoices& choices) {
 
 PluginChoices ReadPluginChoices(const std::string& data_directory) {
   PluginChoices choices;
-  std::ifstream file(FileIn(data_directory));
+  std::ifstream file(absl::StrCat(data_directory, "/", kPluginChoicesFile));
   for (std::string line; std::getline(file, line);) {
     if (line.empty() || FindPlugin(line.substr(1)) == nullptr) continue;
     choices[line.substr(1)] = line[0] == '+' || line[0] == '?' ? static_cast<PluginSwitch>(line[0])
@@ -187,17 +181,11 @@ PluginChoices ReadPluginChoices(const std::string& data_directory) {
   return choices;
 }
 
-absl::Status WritePluginChoices(const std::string& data_directory, const PluginChoices& choices) {
-  const std::filesystem::path path = FileIn(data_directory);
-  const std::filesystem::path written = path.string() + ".new";
-  std::ofstream file(written);
-  for (const auto& [name, to] : choices) file << static_cast<char>(to) << name << "\n";
-  file.close();
-  if (!file) return absl::UnavailableError(absl::StrCat(written.string(), " cannot be written"));
-  std::error_code error;
-  std::filesystem::rename(written, path, error);
-  if (!error) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(path.string(), ": ", error.message()));
+std::string TextOf(const PluginChoices& choices) {
+  std::string text;
+  for (const auto& [name, to] : choices)
+    absl::StrAppend(&text, std::string(1, static_cast<char>(to)), name, "\n");
+  return text;
 }
 
 }  // namespace warren::base

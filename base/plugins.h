@@ -47,9 +47,9 @@ absl::StatusOr<PluginChoices> Switch(PluginChoices choices, const std::vector<st
 PluginState StateOf(std::string_view name, const PluginChoices& choices);
 const Plugin* FindPlugin(std::string_view name);  // Returns null if there is none.
 
-// Read and write the file "plugin_choices" of the data directory, with lines such as "+name" and
-// "-name". Unknown names are ignored.
+// A file of the data directory, with lines such as "+name" and "-name". Unknown names are ignored.
+inline constexpr char kPluginChoicesFile[] = "plugin_choices";
 PluginChoices ReadPluginChoices(const std::string& data_directory);
-absl::Status WritePluginChoices(const std::string& data_directory, const PluginChoices& choices);
+std::string TextOf(const PluginChoices& choices);
 
 }  // namespace warren::base

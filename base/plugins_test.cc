@@ -59,8 +59,7 @@ TEST(PluginsTest, ChoicesAreStoredInTheDataDirectory) {
   EXPECT_THAT(ReadPluginChoices(folder), IsEmpty());
   const PluginChoices choices = {{"rabbitmq_prometheus", PluginSwitch::kDisable},
                                  {"rabbitmq_statsd", PluginSwitch::kEnable}};
-  EXPECT_TRUE(WritePluginChoices(folder, choices).ok());
-  std::ofstream(folder / "plugin_choices", std::ios::app) << "+rabbitmq_coffee\nx\n\n";
+  std::ofstream(folder / kPluginChoicesFile) << TextOf(choices) << "+rabbitmq_coffee\nx\n\n";
   EXPECT_EQ(ReadPluginChoices(folder), choices);
   std::filesystem::remove_all(folder);
 }

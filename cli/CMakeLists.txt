@@ -91,7 +91,7 @@ warren_library(
     commands/connection_commands.cc commands/queue_commands.cc migration/blocking_clients.cc migration/stream_.*
   DEPS
     warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
-    warren::backup warren::backup_admin_proto warren::catalog warren::stream_codec
+    warren::backup warren::backup_admin_proto warren::catalog warren::log_disk warren::stream_codec
     warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")

@@ -8,6 +8,8 @@
 #include "cli/building.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
+#include "replication/log/disk/posix_file_system.h"
+#include "replication/log/disk/replace_file.h"
 
 namespace warren::cli {
 namespace {
@@ -105,6 +107,12 @@ void ReportSwitch(base::PluginSwitch to, std::vector<std::string> names, const s
       absl::StrCat(absl::StrJoin(names, ", "), enables ? ": enabled" : ": disabled", when));
 }
 
+absl::Status SaveChoices(const std::string& directory, const base::PluginChoices& choices) {
+  // The node may run as another user, for example if root prepares an image.
+  log::PosixFileSystem files(/*permissions=*/0644);
+  return log::ReplaceFile(&files, directory, base::kPluginChoicesFile, base::TextOf(choices));
+}
+
 absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& names, Call& call) {
   if (names.empty())
     return absl::InvalidArgumentError("no plugin given: pass plugin names, or --all");
@@ -118,7 +126,7 @@ absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& nam
       return base::FindPlugin(name)->by_default == base::PluginState::kDisabled ||
              base::StateOf(name, now) != base::StateOf(name, before);
     });
-    if (has_effect) WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory, now));
+    if (has_effect) WARREN_RETURN_IF_ERROR(SaveChoices(directory, now));
     ReportSwitch(to, names, absl::StrCat(" for the next start with the data directory ", directory),
                  call);
     return absl::OkStatus();

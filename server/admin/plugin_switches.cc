@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "replication/log/disk/posix_file_system.h"
+#include "replication/log/disk/replace_file.h"
 
 namespace warren::server {
 namespace {
@@ -48,7 +50,10 @@ base::PluginState PluginSwitches::StateOf(std::string_view name) const {
 }
 
 absl::Status PluginSwitches::Store(base::PluginChoices choices) {
-  WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory_, choices));
+  log::PosixFileSystem files;
+  WARREN_RETURN_IF_ERROR(
+      log::ReplaceFile(&files, directory_, base::kPluginChoicesFile, base::TextOf(choices)),
+      base::kPluginChoicesFile);
   const absl::MutexLock lock(&mutex_);
   choices_ = std::move(choices);
   return absl::OkStatus();

@@ -32,7 +32,7 @@ MAY_INCLUDE = {
     "management": _LINKED + ["operations"],
     "server": _LINKED + ["protocols", "operations", "management"],
     "cli/backup": _NODE + ["broker"],
-    "cli": ["base", "proto", "amqp", "net", "cluster", "cli/backup", "formats/stream", "protocols"],
+    "cli": ["base", "proto", "amqp", "net", "replication/log", "cluster", "cli/backup", "formats/stream", "protocols"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],

@@ -29,10 +29,10 @@ int FlagsOf(OpenMode mode, Caching caching) {
   return flags;
 }
 
-int OpenPath(const std::string& path, int flags) {
+int OpenPath(const std::string& path, int flags, mode_t permissions = 0) {
   int descriptor = -1;
   do {
-    descriptor = open(path.c_str(), flags, 0640);
+    descriptor = open(path.c_str(), flags, permissions);
   } while (descriptor < 0 && errno == EINTR);
   return descriptor;
 }
@@ -50,7 +50,7 @@ constexpr off_t kReleaseStepBytes = off_t{4} << 20;
 
 absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(const std::string& path, OpenMode mode,
                                                             Caching caching) {
-  const int descriptor = OpenPath(path, FlagsOf(mode, caching));
+  const int descriptor = OpenPath(path, FlagsOf(mode, caching), permissions_);
   if (descriptor >= 0) return std::make_unique<PosixFile>(descriptor, path, caching);
   const int error = errno;
   const absl::Status status = PosixError(error, "open", path);

@@ -12,6 +12,9 @@ namespace warren::log {
 // Thread safety: any thread; it has no state.
 class PosixFileSystem final : public FileSystem {
  public:
+  PosixFileSystem() = default;
+  explicit PosixFileSystem(unsigned permissions) : permissions_(permissions) {}  // Of new files.
+
   absl::StatusOr<std::unique_ptr<File>> Open(const std::string& path, OpenMode mode,
                                              Caching caching) override;
   absl::Status Remove(const std::string& path) override;
@@ -20,6 +23,9 @@ class PosixFileSystem final : public FileSystem {
   absl::Status CreateDirectories(const std::string& directory) override;
   absl::Status SyncDirectory(const std::string& directory) override;
   absl::StatusOr<uint64_t> FreeBytes(const std::string& directory) override;
+
+ private:
+  unsigned permissions_ = 0640;
 };
 
 }  // namespace warren::log
