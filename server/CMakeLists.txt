@@ -121,6 +121,10 @@ warren_test(
   SOURCES command_line_test.cc crash_report_test.cc file_watch_test.cc process_test.cc service_notifier_test.cc
   DEPS warren::server_command_line)
 
+if(WARREN_PLANTED_BUGS)
+  target_link_libraries(warren_server PRIVATE warren::late_backend)
+endif()
+
 warren_program(
   NAME warrend
   SOURCES grpc_wakeups.cc main.cc

@@ -8,7 +8,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/access/catalog_backend.h"
-#include "broker/access/late_backend.h"
+#include "broker/testing/late_backend.h"
 #include "cluster/access/password.h"
 #include "cluster/catalog/catalog.h"
 

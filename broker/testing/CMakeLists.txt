@@ -10,3 +10,9 @@ warren_library(
   DEPS
     warren::amqp warren::base warren::broker_dead_letters warren::broker_clients warren::net warren::catalog
     warren::queue warren::topology absl::any_invocable absl::strings absl::time)
+
+# Also in a warrend with planted bugs.
+warren_library(
+  NAME late_backend
+  SOURCES late_backend.cc
+  DEPS warren::broker_access)

@@ -22,6 +22,7 @@ warren_library(
     world.cc
   DEPS
     warren::amqp
+    warren::late_backend
     warren::amqp091 warren::broker
     warren::catalog
     warren::node_sim

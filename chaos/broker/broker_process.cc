@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/access/catalog_backend.h"
-#include "broker/access/late_backend.h"
+#include "broker/testing/late_backend.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {

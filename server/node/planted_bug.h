@@ -24,7 +24,7 @@ inline constexpr std::array<std::string_view, 12> kPlantedBugNames = {
     "slower-with-age",      "request-without-ticket",
     "clock-step-ignored",   "clock-correction-forgotten",
     "stalled-leader-stays",
-    "late-backend",  // Not a bug: adds the users of broker/access/late_backend.h.
+    "late-backend",  // Not a bug: adds the users of broker/testing/late_backend.h.
 };
 
 // Each function enables the bug `name` if it belongs to this part of the server.

@@ -15,7 +15,7 @@ WAITING = 40  # More than the node has threads.
 
 
 class SilentBackendTest(unittest.TestCase):
-    """broker/access/late_backend.h describes the users."""
+    """broker/testing/late_backend.h describes the users."""
 
     def setUp(self):
         node = Node(management=True)

@@ -22,5 +22,7 @@ namespace warren::broker {
 using LaterFn = std::function<void(absl::AnyInvocable<void()>)>;
 std::shared_ptr<AuthBackend> MakeLateBackend(TopologyFn topology, LaterFn later,
                                              std::function<void()> stop);
+// The same with a thread of its own, which answers after a few milliseconds.
+std::shared_ptr<AuthBackend> StartLateBackend(TopologyFn topology);
 
 }  // namespace warren::broker

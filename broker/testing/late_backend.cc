@@ -1,9 +1,12 @@
-#include "broker/access/late_backend.h"
+#include "broker/testing/late_backend.h"
 
+#include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/threads/repeating_thread.h"
 #include "broker/access/catalog_backend.h"
 
 namespace warren::broker {
@@ -73,6 +76,28 @@ class LateBackend final : public AuthBackend {
 std::shared_ptr<AuthBackend> MakeLateBackend(TopologyFn topology, LaterFn later,
                                              std::function<void()> stop) {
   return std::make_shared<LateBackend>(std::move(topology), std::move(later), std::move(stop));
+}
+
+std::shared_ptr<AuthBackend> StartLateBackend(TopologyFn topology) {
+  struct Answers {
+    std::mutex mutex;
+    std::vector<absl::AnyInvocable<void()>> tasks;
+    std::optional<base::RepeatingThread> thread;
+  };
+  static constexpr absl::Duration kDelay = absl::Milliseconds(2);
+  const auto answers = std::make_shared<Answers>();
+  answers->thread.emplace("late backend", kDelay, [&shared = *answers] {
+    std::unique_lock lock(shared.mutex);
+    auto tasks = std::exchange(shared.tasks, {});
+    lock.unlock();
+    for (auto& task : tasks) task();
+    return kDelay;
+  });
+  const auto later = [answers](absl::AnyInvocable<void()> task) {
+    const std::lock_guard lock(answers->mutex);
+    answers->tasks.push_back(std::move(task));
+  };
+  return MakeLateBackend(std::move(topology), later, [answers] { answers->thread.reset(); });
 }
 
 }  // namespace warren::broker
