@@ -87,14 +87,14 @@ void Handover::Announce() {
 }
 
 // RabbitMQ logs each look as an error, so they are rare while nothing indicates a successor.
-void Handover::LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration patience) {
+void Handover::LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration wait_max) {
   const base::MonotonicTime now = run_->Now();
   if (!consumers_) looked_at_ = now;
   consumers_ = std::min(consumers, consumers_.value_or(consumers));
   grown_at_ = consumers > *consumers_ ? std::optional(grown_at_.value_or(now)) : std::nullopt;
   // A run announces nothing if it has started before Lock() took effect, or if a limit refuses
   // that.
-  if (grown_at_ && now > *grown_at_ + patience) has_successor_ = true;
+  if (grown_at_ && now > *grown_at_ + wait_max) has_successor_ = true;
   if (has_successor_) return;
   absl::Duration pause = may_be_hidden ? kLockPauseMax : absl::Seconds(3);
   if (grown_at_) pause = std::min(pause, (now - *grown_at_) / 2);

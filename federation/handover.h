@@ -39,9 +39,9 @@ class Handover {
   void Announce();  // Shows the old run that this one is ready.
 
   // Looks for an announcement, sooner if the source's other `consumers` have grown.
-  // `may_be_hidden`: a successor would not be among them. After `patience`, a further consumer
+  // `may_be_hidden`: a successor would not be among them. After `wait_max`, a further consumer
   // counts as a successor.
-  void LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration patience);
+  void LookForSuccessor(uint32_t consumers, bool may_be_hidden, absl::Duration wait_max);
   bool has_looked() const { return consumers_.has_value(); }
   bool HasSuccessor() const { return has_successor_; }
   bool HasSubscribedSuccessor() const { return has_successor_ && grown_at_; }

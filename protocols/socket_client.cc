@@ -104,7 +104,7 @@ void SocketClient::OnDeadline(base::MonotonicTime now) {
   }
   if (send_timer_.IsDue(now) && !std::exchange(has_sent_, false)) {
     SendHeartbeat();
-    Dirty();
+    RequestFlush();
   }
   if (!receive_timer_.IsDue(now)) return;
   // While the connection is not read, the client cannot be heard.

@@ -43,7 +43,7 @@ class SocketClient : public net::Conversation, public ClientContext {
   OutputQueue& output() { return output_; }
   size_t output_bytes() const { return output_.size(); }  // Not taken yet.
   // Call when there is new output, or something to do in Flush().
-  void Dirty() {
+  void RequestFlush() {
     if (!std::exchange(is_dirty_, true)) wake_();
   }
   // Calls OnTimer() once, at the earliest of the times that were set since its last call.

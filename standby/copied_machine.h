@@ -42,7 +42,7 @@ class CopiedMachine {
     bool has_contents = false;
   };
   // Returns UNIMPLEMENTED for an entry that this version cannot apply.
-  virtual absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const = 0;
+  virtual absl::StatusOr<Outline> ExtractOutline(const raft::Entry& entry) const = 0;
   virtual void Apply(const raft::Entry& outline) = 0;
 
   // The same states and digests as those of the source's replicas.

@@ -64,7 +64,7 @@ bool CopiedQueue::MayPassOn(const raft::Entry& outline) const {
          (configure != nullptr && configure->config.dead_letter != kNone);
 }
 
-absl::StatusOr<CopiedMachine::Outline> CopiedQueue::OutlineOf(const raft::Entry& entry) const {
+absl::StatusOr<CopiedMachine::Outline> CopiedQueue::ExtractOutline(const raft::Entry& entry) const {
   if (entry.type != raft::EntryType::kNormal || entry.payload.empty()) return Outline();
   const auto head = replication::QueueEntry::OpenHead(entry.payload);
   queue::Command command;

@@ -29,7 +29,7 @@ class CopiedQueue final : public CopiedMachine {
   // Returns whether the entry may remove a message because it has moved on to another queue.
   bool MayPassOn(const raft::Entry& outline) const;
 
-  absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
+  absl::StatusOr<Outline> ExtractOutline(const raft::Entry& entry) const override;
   void Apply(const raft::Entry& outline) override { replica_.Apply(outline); }
   absl::Status Restore(std::string_view state) override { return replica_.Restore(state); }
   std::string State() const override { return machine().TakeSnapshot().Serialize(); }

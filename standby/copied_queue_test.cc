@@ -33,12 +33,12 @@ class CopiedQueueTest : public ::testing::Test {
     return {
         .id = {index_, raft::Term(1)}, .time = raft::LogTime(kSecond), .payload = payload.bytes};
   }
-  raft::Entry OutlineOf(const queue::Command& command) {
+  raft::Entry ExtractOutline(const queue::Command& command) {
     raft::Entry entry = Next(command);
-    entry.payload = copy_.OutlineOf(entry).value().payload;
+    entry.payload = copy_.ExtractOutline(entry).value().payload;
     return entry;
   }
-  void Apply(const queue::Command& command) { copy_.Apply(OutlineOf(command)); }
+  void Apply(const queue::Command& command) { copy_.Apply(ExtractOutline(command)); }
   queue::Publish Publish(size_t count, const queue::NewMessage& message = {}) {
     return {NextStamp(), std::vector<queue::NewMessage>(count, message)};
   }
@@ -64,15 +64,15 @@ class CopiedQueueTest : public ::testing::Test {
 };
 
 TEST_F(CopiedQueueTest, OutlineHasNoContents) {
-  const CopiedMachine::Outline outline = copy_.OutlineOf(Next(Publish(1))).value();
+  const CopiedMachine::Outline outline = copy_.ExtractOutline(Next(Publish(1))).value();
   EXPECT_TRUE(outline.has_contents);
   EXPECT_EQ(outline.payload.view().find("secret"), std::string_view::npos);
-  EXPECT_FALSE(copy_.OutlineOf(Next(queue::Tick())).value().has_contents);
+  EXPECT_FALSE(copy_.ExtractOutline(Next(queue::Tick())).value().has_contents);
 }
 
 TEST_F(CopiedQueueTest, RefusesAnEntryOfALaterVersion) {
   const raft::Entry upgrade = Next(queue::Upgrade{queue::Machine::kVersionMax + 1});
-  EXPECT_EQ(copy_.OutlineOf(upgrade).status().code(), absl::StatusCode::kUnimplemented);
+  EXPECT_EQ(copy_.ExtractOutline(upgrade).status().code(), absl::StatusCode::kUnimplemented);
 }
 
 // There are enough messages to seal several chunks of the message table.
@@ -81,7 +81,7 @@ TEST_F(CopiedQueueTest, MessagesGetThePositionsOfTheOtherLog) {
   std::vector<raft::Entry> held;
   for (uint32_t batch = 0; batch < 2000; ++batch) {
     const uint32_t count = 1 + batch % 9;
-    held.push_back(OutlineOf(Publish(count)));
+    held.push_back(ExtractOutline(Publish(count)));
     for (uint32_t slot = 0; slot < count; ++slot) {
       expected.push_back({queue::EntryIndex(index_.value() / 10), slot});
     }
@@ -99,7 +99,7 @@ TEST_F(CopiedQueueTest, MessagesGetThePositionsOfTheOtherLog) {
 
 TEST_F(CopiedQueueTest, FailoverMarksAllMessagesAsDelivered) {
   Apply(Publish(1));
-  const auto messages = MessagesOf(TakeOver({OutlineOf(Publish(1))}, {.is_planned = false}));
+  const auto messages = MessagesOf(TakeOver({ExtractOutline(Publish(1))}, {.is_planned = false}));
   ASSERT_EQ(messages.size(), 2u);
   for (const queue::MessageView& view : messages) {
     EXPECT_EQ(view.acquired, 1u);
@@ -147,7 +147,7 @@ TEST_F(CopiedQueueTest, DelayedMessagesKeepTheirTimeAndGetNewPositions) {
   Apply(Publish(1, message));
 
   queue::Machine machine =
-      TakeOver({OutlineOf(Publish(1, message))}, {.now = raft::LogTime(9 * kSecond)});
+      TakeOver({ExtractOutline(Publish(1, message))}, {.now = raft::LogTime(9 * kSecond)});
 
   EXPECT_EQ(machine.GetCounts().delayed, 2u);
   queue::Effects effects;

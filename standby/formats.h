@@ -25,7 +25,6 @@
 namespace warren::standby {
 
 // ---- Between the active cluster and a reader
-// ------------------------------------------------------
 
 struct QueuePosition {
   GroupId queue;
@@ -101,7 +100,6 @@ using Message = std::variant<Greeting, Refusal, Start, Batch, Progress, HandOver
                              SiteCall, SiteAnswer>;
 
 // ---- Between the nodes of the active cluster
-// ------------------------------------------------------
 
 struct ReplyAddress {
   uint16_t shard = 0;
@@ -168,7 +166,6 @@ struct ReadAnswer {
 using Note = std::variant<Poll, PollAnswer, Read, ReadAnswer>;
 
 // ---- To the group of a copy
-// -----------------------------------------------------------------------
 
 struct RoundPiece {
   Round round;
@@ -246,7 +243,6 @@ struct CopyImage {  // The snapshot of the group.
 };
 
 // ---- Encoding
-// -------------------------------------------------------------------------------------
 
 // For Message, Note, CopyCall, CopyAnswer, CopyRecord, CopyImage, Succession and IndexMap. Shares
 // the memory of entries.

@@ -10,7 +10,7 @@ Sender::Sender(const SenderConfig& config, const Positions& positions, raft::Log
       heads_(config.planted_bug),
       polled_at_(now),
       safe_at_(now),
-      patience_(config.grace) {
+      round_timeout_(config.grace) {
   for (const auto& [id, position] : positions) {
     queues_.emplace(id, Queue{.sent = position});
     behind_.insert(id);
@@ -227,7 +227,7 @@ bool Sender::HasPassed(absl::Duration duration, raft::LogTime since) const {
 
 // Returns whether rounds may end without this queue.
 bool Sender::Excuse(GroupId id) {
-  if (HasPassed(patience_, safe_at_)) excused_.insert(id);
+  if (HasPassed(round_timeout_, safe_at_)) excused_.insert(id);
   return excused_.contains(id);
 }
 
@@ -244,7 +244,7 @@ void Sender::MaybeEndRound() {
     return !incomplete_.contains(id) && !queues_.at(id).full_entries;
   });
   safe_at_ = polled_at_;
-  patience_ = config_.patience;
+  round_timeout_ = config_.round_timeout;
   EndRound({.is_safe = true,
             .time = targets_time_,
             .incomplete = {incomplete_.begin(), incomplete_.end()}});

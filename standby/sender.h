@@ -23,10 +23,10 @@ namespace warren::standby {
 struct SenderConfig {
   // How long a round waits for queues that have no leader or are catching up. Afterwards the rounds
   // name them as incomplete. Meanwhile the reader holds back the removals of all other queues.
-  absl::Duration patience = absl::Seconds(30);
+  absl::Duration round_timeout = absl::Seconds(30);
   // A round waits at least this long for each such queue, which covers an election. The first round
-  // of a connection uses it instead of `patience`, so that short connections get cuts too.
-  // At most `patience`.
+  // of a connection uses it instead of `round_timeout`, so that short connections get cuts too.
+  // At most `round_timeout`.
   absl::Duration grace = absl::Seconds(5);
   PlantedBug planted_bug = PlantedBug::kNone;
   // The second poll of a round sets the targets. When it begins, the host's catalog has all changes
@@ -135,7 +135,7 @@ class Sender {
   bool is_cancelled_ = false;  // The latest poll.
   raft::LogTime covered_at_;   // Of the last poll that counted. For the queues that are not behind.
   raft::LogTime safe_at_;      // When the last safe round ended, or the connection began.
-  absl::Duration patience_;
+  absl::Duration round_timeout_;
 
   // The current round.
   bool has_poll_ = false;  // The latest poll began in this round.

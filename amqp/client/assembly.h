@@ -10,7 +10,7 @@ namespace warren::amqp::client {
 
 // A message of which some frames have not arrived yet. Its parts are copies, because the read
 // buffer is reused.
-struct Session::Assembly {
+struct ClientSession::Assembly {
   std::string method;  // The payload of the method frame.
   bool has_header = false;
   std::string properties;

@@ -279,7 +279,7 @@ bool Channel::ClosedByServer(const ChannelClose& close) {
   if (session_ == nullptr) return true;
   Send(ChannelCloseOk{});
   const auto code = static_cast<ReplyCode>(close.reply_code);
-  Session* const session = std::exchange(session_, nullptr);
+  ClientSession* const session = std::exchange(session_, nullptr);
   session->Forget(number_);
   Fail(StatusOf(ReplyError{.code = code,
                            .text = std::string(close.reply_text),
@@ -290,7 +290,7 @@ bool Channel::ClosedByServer(const ChannelClose& close) {
 
 bool Channel::CloseAnswered() {
   if (!closing_ || session_ == nullptr) return false;
-  Session* const session = std::exchange(session_, nullptr);
+  ClientSession* const session = std::exchange(session_, nullptr);
   session->Forget(number_);
   // The last call is the one that closed the channel.
   Done done = std::move(calls_.back().done);

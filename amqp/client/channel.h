@@ -22,7 +22,7 @@
 
 namespace warren::amqp::client {
 
-class Session;
+class ClientSession;
 
 // The result of a call. Which fields are set depends on the call.
 struct Reply {
@@ -49,7 +49,7 @@ class Channel {
   using OnDelivery = base::Callback<void(const DeliveryView&)>;
   using OnGot = base::Callback<void(absl::StatusOr<std::optional<Delivery>>)>;
 
-  Channel(Session* session, uint16_t number) : session_(session), number_(number) {}
+  Channel(ClientSession* session, uint16_t number) : session_(session), number_(number) {}
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
@@ -109,7 +109,7 @@ class Channel {
   const ConfirmWindow& confirms() const { return confirms_; }
 
  private:
-  friend class Session;
+  friend class ClientSession;
 
   struct Call {
     MethodId answer;
@@ -149,7 +149,7 @@ class Channel {
   uint64_t Numbered() { return confirming_ ? confirms_.Next() : 0; }
   void DropConsumer(std::string_view tag);
 
-  Session* session_;  // Null after the channel has closed.
+  ClientSession* session_;  // Null after the channel has closed.
   const uint16_t number_;
   absl::Status closed_;
   bool closing_ = false;  // channel.close has been sent.

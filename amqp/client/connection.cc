@@ -124,7 +124,7 @@ class ConnectionImpl final : public Connection,
     if (!finished_) ArmTimer();
   }
 
-  bool is_open() const override { return session_.state() == Session::State::kOpen; }
+  bool is_open() const override { return session_.state() == ClientSession::State::kOpen; }
   size_t unwritten_bytes() const override { return session_.output().size() + writing_bytes_; }
   bool WouldBlock() const override {
     return session_.output().size() >= options_.unwritten_bytes_high;
@@ -292,7 +292,7 @@ class ConnectionImpl final : public Connection,
 
   asio::io_context* const context_;
   const ConnectionOptions options_;
-  Session session_;
+  ClientSession session_;
   std::shared_ptr<Stream> stream_;
   asio::steady_timer timer_;
   base::MonotonicTime deadline_{absl::InfiniteDuration()};

@@ -9,38 +9,38 @@
 #include "amqp/client/server_kind.h"
 
 namespace warren::amqp::client {
-Session::Session(const ConnectionOptions& options, SessionHost* host)
+ClientSession::ClientSession(const ConnectionOptions& options, SessionHost* host)
     : options_(options),
       host_(host),
       frame_max_(std::max(options.frame_max, kFrameMaxMin)),
       channel_max_(options.channel_max) {}
 
-Session::~Session() {
+ClientSession::~ClientSession() {
   // Users may keep channels longer than the session.
   for (const auto& channel : std::exchange(channels_, {})) {
     if (channel != nullptr) channel->Fail(absl::CancelledError("the connection is closed"));
   }
 }
 
-void Session::Start(base::MonotonicTime now) {
+void ClientSession::Start(base::MonotonicTime now) {
   last_received_ = last_sent_ = now;
   state_ = State::kStarting;
   OutputFor()->Append(kProtocolHeader);
 }
 
-Output* Session::OutputFor() {
+Output* ClientSession::OutputFor() {
   if (!std::exchange(output_reported_, true)) host_->OnOutput();
   return output_;
 }
 
-Output* Session::TakeOutput() {
+Output* ClientSession::TakeOutput() {
   Output* filled = output_;
   output_ = output_ == &outputs_[0] ? &outputs_[1] : &outputs_[0];
   output_reported_ = false;
   return filled;
 }
 
-size_t Session::Receive(std::string_view bytes, base::MonotonicTime now) {
+size_t ClientSession::Receive(std::string_view bytes, base::MonotonicTime now) {
   ++receives_;
   last_received_ = now;
   size_t taken = 0;
@@ -68,7 +68,7 @@ size_t Session::Receive(std::string_view bytes, base::MonotonicTime now) {
   return taken;
 }
 
-void Session::OnBadFrame(FrameStatus status, std::string_view bytes) {
+void ClientSession::OnBadFrame(FrameStatus status, std::string_view bytes) {
   if (state_ == State::kStarting && bytes.substr(0, 4) == "AMQP") {
     End(absl::FailedPreconditionError("the server does not support AMQP 0-9-1"));
   } else if (status == FrameStatus::kTooLarge) {
@@ -79,7 +79,8 @@ void Session::OnBadFrame(FrameStatus status, std::string_view bytes) {
   }
 }
 
-Session::Step Session::OnFrame(const FrameView& frame, std::string_view behind, size_t* taken) {
+ClientSession::Step ClientSession::OnFrame(const FrameView& frame, std::string_view behind,
+                                           size_t* taken) {
   switch (frame.type) {
     case FrameType::kMethod:
       return OnMethodFrame(frame, behind, taken);
@@ -93,8 +94,8 @@ Session::Step Session::OnFrame(const FrameView& frame, std::string_view behind, 
   return Step::kDone;
 }
 
-Session::Step Session::OnMethodFrame(const FrameView& frame, std::string_view behind,
-                                     size_t* taken) {
+ClientSession::Step ClientSession::OnMethodFrame(const FrameView& frame, std::string_view behind,
+                                                 size_t* taken) {
   const MethodId id = PeekMethodId(frame.payload);
   if (frame.channel != 0) {
     if (id == BasicDeliver::kId || id == BasicReturn::kId || id == BasicGetOk::kId) {
@@ -121,7 +122,7 @@ Session::Step Session::OnMethodFrame(const FrameView& frame, std::string_view be
   return OnChannelMethod(frame.channel, *method);
 }
 
-Session::Step Session::OnChannelMethod(uint16_t number, const Method& method) {
+ClientSession::Step ClientSession::OnChannelMethod(uint16_t number, const Method& method) {
   if (ChannelAt(number) == nullptr) {
     // The channel was closed by the client, or by both sides simultaneously.
     if (std::holds_alternative<ChannelClose>(method)) {
@@ -138,13 +139,13 @@ Session::Step Session::OnChannelMethod(uint16_t number, const Method& method) {
   return state_ == State::kClosed ? Step::kFailed : Step::kDone;
 }
 
-void Session::Forget(uint16_t channel) {
+void ClientSession::Forget(uint16_t channel) {
   channels_[channel] = nullptr;
   channel_hint_ = std::min<size_t>(channel_hint_, channel);
   if (channel < assemblies_.size()) assemblies_[channel] = nullptr;
 }
 
-absl::StatusOr<std::shared_ptr<Channel>> Session::OpenChannel(Channel::Done done) {
+absl::StatusOr<std::shared_ptr<Channel>> ClientSession::OpenChannel(Channel::Done done) {
   if (state_ != State::kOpen) return absl::UnavailableError("the connection is not open");
   size_t number = channel_hint_;
   while (number < channels_.size() && channels_[number] != nullptr) ++number;
@@ -161,7 +162,7 @@ absl::StatusOr<std::shared_ptr<Channel>> Session::OpenChannel(Channel::Done done
   return channel;
 }
 
-void Session::Tick(base::MonotonicTime now) {
+void ClientSession::Tick(base::MonotonicTime now) {
   if (heartbeat_seconds_ == 0 || state_ == State::kClosed) return;
   if (now - last_received_ > HeartbeatInterval() * 2) {
     End(absl::UnavailableError(
@@ -173,7 +174,7 @@ void Session::Tick(base::MonotonicTime now) {
   }
 }
 
-void Session::TransportFailed(const absl::Status& why) {
+void ClientSession::TransportFailed(const absl::Status& why) {
   if (state_ == State::kClosing) {
     End(absl::CancelledError("closed by the client"));
   } else {
@@ -181,7 +182,7 @@ void Session::TransportFailed(const absl::Status& why) {
   }
 }
 
-void Session::Close() {
+void ClientSession::Close() {
   if (state_ == State::kClosing || state_ == State::kClosed) return;
   if (state_ != State::kOpen) {
     End(absl::CancelledError("closed by the client"));
@@ -196,7 +197,7 @@ void Session::Close() {
   state_ = State::kClosing;
 }
 
-void Session::End(const absl::Status& why) {
+void ClientSession::End(const absl::Status& why) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
   for (const auto& channel : std::exchange(channels_, {})) {
@@ -206,7 +207,7 @@ void Session::End(const absl::Status& why) {
   host_->OnClosed(why);
 }
 
-Session::Step Session::Fault(ReplyCode code, const std::string& text) {
+ClientSession::Step ClientSession::Fault(ReplyCode code, const std::string& text) {
   if (state_ == State::kOpen) {
     const std::string short_text = text.substr(0, 200);
     AppendMethodFrame(

@@ -48,14 +48,15 @@ class SessionHost {
 // never crashes the process, and cannot allocate more memory than the options allow.
 //
 // Thread safety: use it only on one thread.
-class Session {
+class ClientSession {
  public:
   enum class State : uint8_t { kNew, kStarting, kTuning, kOpening, kOpen, kClosing, kClosed };
 
-  Session(const ConnectionOptions& options, SessionHost* host);  // `host` must outlive the session.
-  ~Session();
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
+  ClientSession(const ConnectionOptions& options,
+                SessionHost* host);  // `host` must outlive the session.
+  ~ClientSession();
+  ClientSession(const ClientSession&) = delete;
+  ClientSession& operator=(const ClientSession&) = delete;
 
   void Start(base::MonotonicTime now);
 

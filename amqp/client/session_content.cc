@@ -18,8 +18,8 @@ constexpr size_t kReserveBytesMax = 1u << 20;
 
 }  // namespace
 
-Session::Step Session::OnContentMethod(const FrameView& frame, std::string_view behind,
-                                       size_t* taken) {
+ClientSession::Step ClientSession::OnContentMethod(const FrameView& frame, std::string_view behind,
+                                                   size_t* taken) {
   if (AssemblyAt(frame.channel) != nullptr) {
     return Fault(ReplyCode::kUnexpectedFrame, "a message begins before the last one is complete");
   }
@@ -38,9 +38,10 @@ Session::Step Session::OnContentMethod(const FrameView& frame, std::string_view 
   return OnContentInPlace(frame, header, *content, behind, taken);
 }
 
-Session::Step Session::OnContentInPlace(const FrameView& frame, const FrameResult& header,
-                                        const ContentHeader& content, std::string_view behind,
-                                        size_t* taken) {
+ClientSession::Step ClientSession::OnContentInPlace(const FrameView& frame,
+                                                    const FrameResult& header,
+                                                    const ContentHeader& content,
+                                                    std::string_view behind, size_t* taken) {
   std::string_view body;
   size_t size = header.size;
   if (content.body_size > 0) {
@@ -60,7 +61,7 @@ Session::Step Session::OnContentInPlace(const FrameView& frame, const FrameResul
   return OnMessage(frame.channel, frame.payload, content.properties, body, {});
 }
 
-Session::Step Session::BeginAssembly(const FrameView& frame) {
+ClientSession::Step ClientSession::BeginAssembly(const FrameView& frame) {
   if (frame.channel >= channels_.size()) {
     return Fault(ReplyCode::kChannelError, "a message on a channel that was never opened");
   }
@@ -70,7 +71,7 @@ Session::Step Session::BeginAssembly(const FrameView& frame) {
   return Step::kDone;
 }
 
-Session::Step Session::OnHeader(const FrameView& frame) {
+ClientSession::Step ClientSession::OnHeader(const FrameView& frame) {
   Assembly* const assembly = AssemblyAt(frame.channel);
   if (assembly == nullptr || assembly->has_header) {
     return Fault(ReplyCode::kUnexpectedFrame, "a content header without a message");
@@ -90,7 +91,7 @@ Session::Step Session::OnHeader(const FrameView& frame) {
   return assembly->body_size == 0 ? OnAssembled(frame.channel) : Step::kDone;
 }
 
-Session::Step Session::OnBody(const FrameView& frame) {
+ClientSession::Step ClientSession::OnBody(const FrameView& frame) {
   Assembly* const assembly = AssemblyAt(frame.channel);
   if (assembly == nullptr || !assembly->has_header) {
     return Fault(ReplyCode::kUnexpectedFrame, "a body without a content header");
@@ -102,7 +103,7 @@ Session::Step Session::OnBody(const FrameView& frame) {
   return assembly->body.size() == assembly->body_size ? OnAssembled(frame.channel) : Step::kDone;
 }
 
-Session::Step Session::OnAssembled(uint16_t number) {
+ClientSession::Step ClientSession::OnAssembled(uint16_t number) {
   const std::unique_ptr<Assembly> assembly = std::move(assemblies_[number]);
   // The channel was closed, so the message is dropped.
   if (ChannelAt(number) == nullptr) return Step::kDone;
@@ -110,9 +111,9 @@ Session::Step Session::OnAssembled(uint16_t number) {
   return OnMessage(number, assembly->method, assembly->properties, body.view(), body);
 }
 
-Session::Step Session::OnMessage(uint16_t number, std::string_view method,
-                                 std::string_view properties, std::string_view body,
-                                 const base::Bytes& whole) {
+ClientSession::Step ClientSession::OnMessage(uint16_t number, std::string_view method,
+                                             std::string_view properties, std::string_view body,
+                                             const base::Bytes& whole) {
   Channel* const channel = channels_[number].get();  // Callbacks cannot remove it.
   const MethodId id = PeekMethodId(method);
   WireReader reader(method.substr(4));

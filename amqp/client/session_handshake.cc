@@ -55,7 +55,7 @@ std::string ResponseOf(const ConnectionOptions& options) {
 
 }  // namespace
 
-std::string Session::ClientProperties() const {
+std::string ClientSession::ClientProperties() const {
   const Value* const given = options_.properties.Find("capabilities");
   Table capabilities = given != nullptr && given->AsTable() ? *given->AsTable() : Table();
   for (const std::string_view capability : kCapabilities) capabilities.Set(capability, true);
@@ -68,7 +68,7 @@ std::string Session::ClientProperties() const {
   return EncodeTable(properties);
 }
 
-Session::Step Session::OnStart(const ConnectionStart& start) {
+ClientSession::Step ClientSession::OnStart(const ConnectionStart& start) {
   if (state_ != State::kStarting) {
     return Fault(ReplyCode::kCommandInvalid, "unexpected connection.start");
   }
@@ -97,7 +97,7 @@ Session::Step Session::OnStart(const ConnectionStart& start) {
   return Step::kDone;
 }
 
-Session::Step Session::OnTune(const ConnectionTune& tune) {
+ClientSession::Step ClientSession::OnTune(const ConnectionTune& tune) {
   if (state_ != State::kTuning) {
     return Fault(ReplyCode::kCommandInvalid, "unexpected connection.tune");
   }
@@ -122,7 +122,7 @@ Session::Step Session::OnTune(const ConnectionTune& tune) {
   return Step::kDone;
 }
 
-Session::Step Session::OnPeerClose(const ConnectionClose& close) {
+ClientSession::Step ClientSession::OnPeerClose(const ConnectionClose& close) {
   AppendMethodFrame(OutputFor()->text(), 0, ConnectionCloseOk{});
   if (state_ == State::kClosing) {
     End(absl::CancelledError("closed by both sides"));
@@ -135,7 +135,7 @@ Session::Step Session::OnPeerClose(const ConnectionClose& close) {
   return Step::kFailed;
 }
 
-Session::Step Session::OnConnectionMethod(const Method& method) {
+ClientSession::Step ClientSession::OnConnectionMethod(const Method& method) {
   if (const auto* start = std::get_if<ConnectionStart>(&method)) return OnStart(*start);
   if (const auto* tune = std::get_if<ConnectionTune>(&method)) return OnTune(*tune);
   if (const auto* close = std::get_if<ConnectionClose>(&method)) return OnPeerClose(*close);

@@ -8,7 +8,7 @@ import time
 from bench.broker.load import Failed
 
 _PERSISTENT = ("-f", "persistent", "--auto-delete", "false")
-_PATIENCE = 600  # Seconds in which a backlog must be published or copied.
+_WAIT_MAX = 600  # Seconds in which a backlog must be published or copied.
 
 
 def mirrored(cluster, tool, scale):
@@ -40,7 +40,7 @@ def _consume(client, queue, stops):
     count, longest = 0, 0.0
     while not stops.wait(0.005):  # Slower than the publisher, so that the backlog stays.
         begun = time.monotonic()
-        frame = client.next(_PATIENCE)
+        frame = client.next(_WAIT_MAX)
         if frame is None or frame.name != "basic.deliver":
             raise Failed(f"the consumer of '{queue}' has received {frame} instead of a message")
         count, longest = count + 1, max(longest, time.monotonic() - begun)
@@ -55,14 +55,14 @@ def change_type(cluster, tool, scale):
         return {}
     name = f"changing-{time.monotonic_ns()}"
     load = ["-u", name, *_PERSISTENT, "-s", 100, "-x", 1, "-y", 0]
-    tool.run(["-h", cluster.uris[0], *load, "-c", 5000, "-C", scale.backlog], timeout=_PATIENCE)
+    tool.run(["-h", cluster.uris[0], *load, "-c", 5000, "-C", scale.backlog], timeout=_WAIT_MAX)
     seconds, stops = {}, threading.Event()
 
     def change():
         for kind, replicas in (("quorum", len(cluster.nodes)), ("classic", 1)):
             begun = time.monotonic()
             cluster.nodes[0].ctl("change_queue_type", name, kind)
-            cluster.await_replicas(name, replicas, _PATIENCE)
+            cluster.await_replicas(name, replicas, _WAIT_MAX)
             seconds[kind] = time.monotonic() - begun
             time.sleep(2 * scale.pace)  # Work that follows the change can delay clients, too.
 

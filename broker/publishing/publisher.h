@@ -206,8 +206,8 @@ class Publisher final : public QueuePublisher {
   Refusal PublishWithinQuota(const ClientMessage& message, absl::FunctionRef<Refusal()> route);
   amqp::ReplyError RefuseForQuota(Quota cause) const;
   bool IsLineFull() const;
-  bool MayContinue() const;            // Returns whether the state may be kReady.
-  bool Passes(const QuotaWait& wait);  // If not, RetryQuota() follows.
+  bool MayContinue() const;                    // Returns whether the state may be kReady.
+  bool ContinueOrWait(const QuotaWait& wait);  // If not, RetryQuota() follows.
   QuotaWait Reserve(StoreDemand demand, QuotaCharge* reserved) const;
   bool SendWaiting(Waiting* waiting);
   bool ReserveForCommit();

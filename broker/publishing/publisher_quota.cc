@@ -79,7 +79,7 @@ bool Publisher::MayContinue() const {
   return obstacle_.is_endless() && !IsLineFull();
 }
 
-bool Publisher::Passes(const QuotaWait& wait) {
+bool Publisher::ContinueOrWait(const QuotaWait& wait) {
   obstacle_ = wait;
   if (!wait.is_endless()) {
     stalled_since_.reset();
@@ -118,8 +118,8 @@ QuotaWait Publisher::Reserve(StoreDemand demand, QuotaCharge* reserved) const {
 bool Publisher::SendWaiting(Waiting* waiting) {
   if (waiting->unpaid_bytes > 0) {
     const uint64_t messages = waiting->unpaid_messages;
-    return Passes(sender_.quota->Await(MessageDemand(messages, messages * waiting->unpaid_bytes),
-                                       &waiting->turn));
+    return ContinueOrWait(sender_.quota->Await(
+        MessageDemand(messages, messages * waiting->unpaid_bytes), &waiting->turn));
   }
   const OutgoingMessage& outgoing = waiting->outgoing;
   for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
@@ -134,7 +134,7 @@ bool Publisher::SendWaiting(Waiting* waiting) {
       listener_->FlushLater();
       return true;
     }
-    if (!Passes(wait)) return false;
+    if (!ContinueOrWait(wait)) return false;
     queue::NewMessage message = outgoing.message;
     base::BytesChain content = outgoing.content;
     if (!SendTo(queue, waiting->ticket, message, content)) return false;
@@ -157,7 +157,7 @@ Refusal Publisher::CheckRoom(const std::vector<OutgoingMessage>& messages) const
 
 bool Publisher::ReserveForCommit() {
   const StoreDemand demand = IsLimited() ? DemandOf(commit_->messages) : StoreDemand();
-  return demand.bytes == 0 || Passes(Reserve(demand, &commit_->reserved));
+  return demand.bytes == 0 || ContinueOrWait(Reserve(demand, &commit_->reserved));
 }
 
 void Publisher::KeepUntilMeasured(const OutgoingMessage& committed) const {

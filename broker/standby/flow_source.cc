@@ -109,7 +109,6 @@ void FlowSource::Tick() {
 }
 
 // ---- Notes
-// ----------------------------------------------------------------------------------------
 
 void FlowSource::Send(NodeId to, ShardNo shard, standby::Note note) {
   if (to != platform_.shard->self()) {
@@ -142,7 +141,6 @@ void FlowSource::On(NodeId from, standby::Note note) {
 }
 
 // ---- Polls
-// ----------------------------------------------------------------------------------------
 
 // The last shard that reports sends the answer.
 void FlowSource::OnPoll(NodeId from, standby::Poll poll) {
@@ -259,7 +257,6 @@ void FlowSource::UpdateKnown() {
 }
 
 // ---- Reads
-// ----------------------------------------------------------------------------------------
 
 void FlowSource::OnRead(NodeId from, const standby::Read& read) {
   standby::ReadAnswer answer{.reply_to = read.reply_to};

@@ -76,7 +76,7 @@ class Caller {
   void Detach() { is_detached_ = true; }
 
   // How long a call waits for a leader.
-  absl::Duration patience() const { return context_.leaderless_max; }
+  absl::Duration leaderless_max() const { return context_.leaderless_max; }
   const LinkContext& context() const { return context_; }
   const std::shared_ptr<const cluster::Queue>& queue() const { return queue_; }
   void SetQueue(std::shared_ptr<const cluster::Queue> queue) { queue_ = std::move(queue); }

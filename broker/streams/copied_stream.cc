@@ -61,7 +61,7 @@ queue::QueueConfig DefaultStreamConfig() {
 
 CopiedStream::CopiedStream() : machine_(DefaultStreamConfig()) {}
 
-absl::StatusOr<CopiedStream::Outline> CopiedStream::OutlineOf(const raft::Entry& entry) const {
+absl::StatusOr<CopiedStream::Outline> CopiedStream::ExtractOutline(const raft::Entry& entry) const {
   if (entry.type != raft::EntryType::kNormal || entry.payload.empty()) return Outline();
   std::optional<Record> record = Decode<Record>(entry.payload);
   if (!record) {

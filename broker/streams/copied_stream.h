@@ -13,7 +13,7 @@ class CopiedStream final : public standby::CopiedMachine {
 
   const Machine& machine() const { return machine_; }
 
-  absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
+  absl::StatusOr<Outline> ExtractOutline(const raft::Entry& entry) const override;
   void Apply(const raft::Entry& outline) override;
   absl::Status Restore(std::string_view state) override;
   std::string State() const override { return std::string(machine_.TakeSnapshot().view()); }

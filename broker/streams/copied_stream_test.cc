@@ -22,7 +22,7 @@ class CopiedStreamTest : public ::testing::Test {
     index_ = index_ + 10;
     raft::Entry entry{.id = {index_, raft::Term(1)}, .time = {}, .payload = Encode(record)};
     source_.Apply(entry, record);
-    const auto outline = copy_.OutlineOf(entry).value();
+    const auto outline = copy_.ExtractOutline(entry).value();
     EXPECT_EQ(outline.has_contents, messages > 0);
     EXPECT_LT(outline.payload.size(), 100u);
     entry.payload = outline.payload;
@@ -56,7 +56,7 @@ TEST_F(CopiedStreamTest, TakeOverKeepsNothingOfTheOtherLogWhereTheSourceHasAHole
   const auto apply = [this](uint64_t index, const Record& record) {
     raft::Entry entry{
         .id = {raft::Index(index), raft::Term(1)}, .time = {}, .payload = Encode(record)};
-    entry.payload = copy_.OutlineOf(entry).value().payload;
+    entry.payload = copy_.ExtractOutline(entry).value().payload;
     copy_.Apply(entry);
   };
   Appended batch;
@@ -76,15 +76,15 @@ TEST_F(CopiedStreamTest, TakeOverKeepsNothingOfTheOtherLogWhereTheSourceHasAHole
 }
 
 TEST_F(CopiedStreamTest, TakeOverMakesHolesWhereTheOtherLogHasDroppedEntries) {
-  copy_.Apply(
-      {.id = {raft::Index(5), raft::Term(1)},
-       .time = {},
-       .payload = copy_
-                      .OutlineOf({.id = {},
-                                  .time = {},
-                                  .payload = Encode(Record{{}, queue::Upgrade{kSecondVersion}})})
-                      .value()
-                      .payload});
+  copy_.Apply({.id = {raft::Index(5), raft::Term(1)},
+               .time = {},
+               .payload = copy_
+                              .ExtractOutline(
+                                  {.id = {},
+                                   .time = {},
+                                   .payload = Encode(Record{{}, queue::Upgrade{kSecondVersion}})})
+                              .value()
+                              .payload});
   copy_.Apply(NextOutline(1));
   copy_.Apply(NextOutline(1));
   base::IntervalSet dropped;

@@ -294,7 +294,7 @@ void Writer::Send(size_t position) {
   }
   caller_.GiveUp(batch.request);
   batch.request = caller_.Ask<AppendResult>(
-      batch.call, caller_.patience(),
+      batch.call, caller_.leaderless_max(),
       [this, number = batch.call.number](absl::StatusOr<AppendResult> result) {
         OnResult(number, std::move(result));
       });

@@ -64,7 +64,7 @@ class Writer {
   template <typename Result>
   replication::RequestId AskNow(const Call& call, StreamHandle::AnswerFn<Result> done) {
     if (state_ == State::kWorking)
-      return caller_.Ask<Result>(call, caller_.patience(), std::move(done));
+      return caller_.Ask<Result>(call, caller_.leaderless_max(), std::move(done));
     caller_.Defer([why = WhyNot(), done = std::move(done)]() mutable { done(why); });
     return {};
   }

@@ -42,8 +42,8 @@ Connection::Connection(Run* run, ActiveSite* source, StandbySite* standby, Stand
       source_(*source),
       standby_(*standby),
       host_(host),
-      sender_({.patience = absl::FromChrono(run->setup.patience),
-               .grace = absl::FromChrono(run->setup.patience / 2),
+      sender_({.round_timeout = absl::FromChrono(run->setup.round_timeout),
+               .grace = absl::FromChrono(run->setup.round_timeout / 2),
                .planted_bug = run->setup.bug},
               host->receiver.OnConnected(), run->Now()) {
   run_.Count("connections");

@@ -26,7 +26,7 @@ CutSetup DrawSetup(uint64_t seed) {
           .detour_life = milliseconds({0, 50, 200, 1000}),
           .poll_interval = milliseconds({5, 50, 200}),
           .read_time = milliseconds({2, 2, 40}),
-          .patience = milliseconds({500, 3000, 30'000}),
+          .round_timeout = milliseconds({500, 3000, 30'000}),
           .link_delay = milliseconds({1, 25, 150}),
           .link_bytes_per_second = DrawOneOf<uint64_t>(rng, {30'000, 100'000, 10'000'000}),
           .piece_bytes = DrawOneOf<size_t>(rng, {300, 2000, 100'000}),
@@ -44,7 +44,7 @@ std::string Describe(const CutSetup& setup) {
       setup.has_length_limit ? "; a length limit" : "",
       setup.has_dead_letters ? "; dead letters" : "", "; detours live ", ms(setup.detour_life),
       "\npolls every ", ms(setup.poll_interval), ", reads take ", ms(setup.read_time),
-      ", patience ", ms(setup.patience), ", pieces of ", setup.piece_bytes,
+      ", round timeout ", ms(setup.round_timeout), ", pieces of ", setup.piece_bytes,
       " bytes, records every ", ms(setup.record_interval), "; link ", ms(setup.link_delay), " and ",
       setup.link_bytes_per_second, " bytes/s\nfaults: source every ", ms(setup.source_faults),
       ", link ", ms(setup.link_breaks), ", standby ", ms(setup.standby_faults), "\n");

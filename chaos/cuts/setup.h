@@ -28,7 +28,7 @@ struct CutSetup {
   // The flow.
   Duration poll_interval{0};
   Duration read_time{0};
-  Duration patience{0};
+  Duration round_timeout{0};
   Duration link_delay{0};
   uint64_t link_bytes_per_second = 0;
   size_t piece_bytes = 0;

@@ -32,7 +32,7 @@ class Site(Cluster):
     def __init__(self, folder, network, programs, first, settings, count, machine):
         super().__init__(folder, network, count, programs, settings, machine, first)
         self.hosts = [node.number for node in self.nodes]
-        self.patience = 60  # Seconds that a command, a start or a copy may take.
+        self.wait_max = 60  # Seconds that a command, a start or a copy may take.
 
     def status(self):
         """Returns {} if the first node does not answer."""
@@ -40,7 +40,7 @@ class Site(Cluster):
 
     async def ctl(self, *words):
         """Returns the parsed output of a command that must succeed."""
-        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=self.patience)
+        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=self.wait_max)
         if done.returncode != 0:
             raise Failed(f"{self[0].name}: warrenctl {' '.join(map(str, words))}: {done.stderr}")
         return json.loads(done.stdout or "{}")
@@ -55,7 +55,7 @@ class Site(Cluster):
 
     async def await_serving(self):
         for node in self.nodes:
-            await await_that(node.serves, f"{node.name} serves clients", self.patience)
+            await await_that(node.serves, f"{node.name} serves clients", self.wait_max)
 
 
 class Pair:
@@ -92,7 +92,7 @@ class Pair:
             return (status.get("is_healthy") and status.get("last_cut_us", 0) > since
                     and self.active.status().get("runs_alone") is False)
 
-        await await_that(is_current, lambda: f"the standby follows: {self.standby.status()}", self.standby.patience, 0.2)
+        await await_that(is_current, lambda: f"the standby follows: {self.standby.status()}", self.standby.wait_max, 0.2)
 
     async def promote(self, *words):
         """Runs `warrenctl standby` with these words on the standby, and returns its report."""
@@ -105,7 +105,7 @@ class Pair:
         await self.await_copy()
         await await_that(lambda: all("messages" in copy for copy in self.standby.status().get("set_aside", [{}])),
                          lambda: f"the standby has compared its old copies: {self.standby.status()}",
-                         self.standby.patience, 0.2)
+                         self.standby.wait_max, 0.2)
         returned = await self.standby.ctl("standby", "return", "--all")
         return sum(int(copy["messages"]) for copy in returned)
 

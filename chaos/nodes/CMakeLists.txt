@@ -4,7 +4,7 @@ warren_library(
     decay.cc
     describe.cc
     faults.cc
-    log_ear.cc
+    log_checker.cc
     network.cc
     node.cc
     node_log.cc

@@ -61,16 +61,17 @@ Node::Node(NodeId id, const Ground& ground)
       rng_(timeline_->MakeRng(RngUse::kNode, id.value())),
       secrets_(timeline_->MakeRng(RngUse::kLogSecrets, id.value())),
       clock_(DrawWall(rng_)),
-      ear_(id, timeline_,
-           [this](std::string_view event) {
-             const bool is_disk = (event == "log.failed" && (disk_->is_off() || disk_fails_)) ||
-                                  (event == "partition.definitions_damaged" && disk_->is_off()) ||
-                                  (event == "catalog.outdated" && HasDiskHungRecently());
-             return is_disk || (damaged_ && IsAboutDamage(event)) || owner_->Explains(*this, event);
-           }),
+      log_checker_(
+          id, timeline_,
+          [this](std::string_view event) {
+            const bool is_disk = (event == "log.failed" && (disk_->is_off() || disk_fails_)) ||
+                                 (event == "partition.definitions_damaged" && disk_->is_off()) ||
+                                 (event == "catalog.outdated" && HasDiskHungRecently());
+            return is_disk || (damaged_ && IsAboutDamage(event)) || owner_->Explains(*this, event);
+          }),
       pipeline_(
           {.level_min = timeline_->is_traced() ? base::LogLevel::kInfo : base::LogLevel::kError},
-          &ear_, &clock_),
+          &log_checker_, &clock_),
       disk_(MakeDisk(timeline_->MakeRng(RngUse::kDisk, id.value()).Next())),
       env_(log::MakeSimulatedEnv(disk_.get())) {
   const uint32_t most = setup_.drift_ppm_max;

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/logging/logger.h"
 #include "base/rng.h"
-#include "chaos/nodes/log_ear.h"
+#include "chaos/nodes/log_checker.h"
 #include "chaos/nodes/network.h"
 #include "chaos/nodes/node_owner.h"
 #include "chaos/nodes/timeline.h"
@@ -199,7 +199,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   int64_t drift_ppm_ = 0;
   base::ManualClock clock_;
   replication::ClockRecord clock_file_;
-  LogEar ear_;
+  LogChecker log_checker_;
   base::LogPipeline pipeline_;
   std::unique_ptr<log::SimulatedDisk> disk_;
   std::unique_ptr<rocksdb::Env> env_;

@@ -140,7 +140,7 @@ queue::Settle Driver::DrawSettle(const queue::Stamp& stamp) {
   }
   if (!holders.empty() && !Happens(setup_.strange)) {
     const SessionId session = OneOf(holders);
-    const Session& known = model_->sessions().all().at(session);
+    const ModelSession& known = model_->sessions().all().at(session);
     settle.stamp.session = session;
     settle.stamp.epoch = known.epoch;
     settle.stamp.number = known.last + 1;

@@ -234,7 +234,7 @@ uint64_t Model::EndSession(SessionId id, Back back, SessionEventKind kind) {
     returned += ReturnAll(*consumers_.Find(consumer), back);
     consumers_.ForgetIfGone(consumer);
   }
-  const Session& session = *sessions_.Find(id);
+  const ModelSession& session = *sessions_.Find(id);
   effects_->sessions.push_back(
       {.kind = kind, .session = id, .epoch = session.epoch, .number = session.last});
   sessions_.all().erase(id);

@@ -23,7 +23,7 @@ Priority Model::LevelOf(std::optional<Priority> wanted) const {
 void Model::Do(const queue::Publish& command) {
   const Standing standing = sessions_.Admit(command.stamp, *effects_);
   if (standing == Standing::kRefused) return;
-  Session& session = *sessions_.Find(command.stamp.session);
+  ModelSession& session = *sessions_.Find(command.stamp.session);
   queue::PublishResult result{.session = command.stamp.session, .number = command.stamp.number};
   if (standing == Standing::kNext) {
     for (uint32_t slot = 0; slot < command.messages.size(); ++slot) {
@@ -106,7 +106,7 @@ void Model::Store(const queue::NewMessage& message, Position position) {
 // ---- Sessions and consumers -------------------------------------------------------------------
 
 void Model::Do(const queue::AttachSession& command) {
-  Session* const known = sessions_.Find(command.session);
+  ModelSession* const known = sessions_.Find(command.session);
   if (known != nullptr && command.epoch <= known->epoch) {
     effects_->sessions.push_back({.kind = SessionEventKind::kFenced,
                                   .session = command.session,
@@ -114,7 +114,7 @@ void Model::Do(const queue::AttachSession& command) {
                                   .number = {}});
     return;
   }
-  Session& session = sessions_.all()[command.session];
+  ModelSession& session = sessions_.all()[command.session];
   session.epoch = command.epoch;
   session.suspected_since.reset();
   effects_->sessions.push_back({.kind = SessionEventKind::kAttached,
@@ -148,7 +148,7 @@ void Model::Compare(ConsumerId id, const std::vector<KeyRange>& held) {
 }
 
 void Model::Do(const queue::DetachSession& command) {
-  const Session* const session = sessions_.Find(command.session);
+  const ModelSession* const session = sessions_.Find(command.session);
   if (session == nullptr) {
     effects_->sessions.push_back({.kind = SessionEventKind::kUnknown,
                                   .session = command.session,
@@ -165,13 +165,13 @@ void Model::Do(const queue::DetachSession& command) {
 }
 
 void Model::Do(const queue::SuspectSession& command) {
-  Session* const session = sessions_.Find(command.session);
+  ModelSession* const session = sessions_.Find(command.session);
   if (session == nullptr || session->suspected_since.has_value()) return;
   session->suspected_since = now_;
 }
 
 void Model::Do(const queue::TrustSession& command) {
-  Session* const session = sessions_.Find(command.session);
+  ModelSession* const session = sessions_.Find(command.session);
   if (session != nullptr) session->suspected_since.reset();
 }
 

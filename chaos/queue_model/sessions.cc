@@ -5,13 +5,13 @@ namespace warren::queue_model {
 using queue::SessionEvent;
 using queue::SessionEventKind;
 
-Session* Sessions::Find(SessionId id) {
+ModelSession* Sessions::Find(SessionId id) {
   const auto found = all_.find(id);
   return found == all_.end() ? nullptr : &found->second;
 }
 
 Sessions::Standing Sessions::Admit(const queue::Stamp& stamp, Effects& effects) {
-  Session* const session = Find(stamp.session);
+  ModelSession* const session = Find(stamp.session);
   if (session == nullptr || stamp.epoch > session->epoch) {
     effects.sessions.push_back({.kind = SessionEventKind::kUnknown,
                                 .session = stamp.session,

@@ -9,7 +9,7 @@
 
 namespace warren::queue_model {
 
-struct Session {
+struct ModelSession {
   SessionEpoch epoch;
   SessionNumber last;
   std::optional<Time> suspected_since;
@@ -24,13 +24,13 @@ class Sessions {
   // refused, adds the reason to `effects`.
   Standing Admit(const queue::Stamp& stamp, Effects& effects);
 
-  Session* Find(SessionId id);
+  ModelSession* Find(SessionId id);
   bool IsSuspected(SessionId id) const { return all_.at(id).suspected_since.has_value(); }
-  std::map<SessionId, Session>& all() { return all_; }
-  const std::map<SessionId, Session>& all() const { return all_; }
+  std::map<SessionId, ModelSession>& all() { return all_; }
+  const std::map<SessionId, ModelSession>& all() const { return all_; }
 
  private:
-  std::map<SessionId, Session> all_;
+  std::map<SessionId, ModelSession> all_;
 };
 
 }  // namespace warren::queue_model

@@ -33,8 +33,8 @@ broker_sim::BrokerSetup DrawSite(base::Rng& rng, bool may_lose) {
   for (Duration& every : site.every) every *= calmness;
   site.broker.recent_entries_bytes = DrawOneOf<size_t>(rng, {4000, 40'000, 1'000'000, 1'000'000});
   if (rng.OneIn(2)) {
-    site.broker.flows.patience = absl::Milliseconds(rng.Between(500, 4000));
-    site.broker.flows.grace = site.broker.flows.patience / 2;
+    site.broker.flows.round_timeout = absl::Milliseconds(rng.Between(500, 4000));
+    site.broker.flows.grace = site.broker.flows.round_timeout / 2;
   }
   return site;
 }
@@ -218,9 +218,10 @@ std::string Describe(const StandbySetup& setup) {
   std::string text;
   for (const Side side : kSides) {
     const broker::BrokerConfig& broker = setup.sites[side].broker;
-    text += fmt::format("site {}: {} recent bytes, patience {}\n{}", kSideNames[side],
-                        broker.recent_entries_bytes, absl::FormatDuration(broker.flows.patience),
-                        broker_sim::Describe(setup.sites[side]));
+    text +=
+        fmt::format("site {}: {} recent bytes, round timeout {}\n{}", kSideNames[side],
+                    broker.recent_entries_bytes, absl::FormatDuration(broker.flows.round_timeout),
+                    broker_sim::Describe(setup.sites[side]));
   }
   text += DescribeLosses(setup);
   text += fmt::format(

@@ -37,7 +37,7 @@ class CopyFiller final : public QueueFiller {
   absl::Status Add(const raft::Entry& entry) override {
     if (entry.id.index <= through_ || !live_.Contains(entry.id.index.value()))
       return absl::OkStatus();
-    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->OutlineOf(entry));
+    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->ExtractOutline(entry));
     if (!outline.has_contents) return absl::OkStatus();
     entries_.push_back(entry);
     entries_.back().payload = base::Bytes::Copy(entry.payload.view());  // Frees its frame.
@@ -127,7 +127,7 @@ class Appender final : public QueueFiller {
   }
 
   absl::Status AddChunk(const raft::Entry& entry) {
-    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->OutlineOf(entry));
+    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->ExtractOutline(entry));
     if (!outline.has_contents) return absl::OkStatus();
     const auto head = *broker::streams::Decode<broker::streams::RecordHead>(entry.payload);
     NewMessage(head.offset.value() + 1, head.content.data.view());

@@ -67,17 +67,18 @@ Replay::Replay(const Manifest* manifest, Selection is_selected)
       receiver_(standby::Generation(1), manifest->start) {}
 
 absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
+  const auto add = [this](auto& item) { return this->Add(std::move(item)); };
   while (true) {
     absl::StatusOr<std::optional<FlowReader::Read>> read =
         reader->Next([this](raft::GroupId queue) { return tracked_.contains(queue); });
     if (!read.ok() && (sent_at_ < until || reader->is_within_batch())) return read.status();
     if (!read.ok() || !read->has_value() || (*read)->batch.now > until) return FailOver();
     if ((*read)->begins_connection) receiver_.OnConnected();
+    absl::Status added;
     for (standby::Item& item : (*read)->batch.items) {
-      WARREN_RETURN_IF_ERROR(
-          std::visit([this](auto& each) { return this->Add(std::move(each)); }, item),
-          reader->path());
+      if (added.ok()) added = std::visit(add, item);
     }
+    WARREN_RETURN_IF_ERROR(added, reader->path());
     if (reader->is_within_batch()) continue;
     standby_cut_ = (*read)->batch.standby_cut.value_or(standby_cut_);
     batches_ = reader->batches();
@@ -85,7 +86,7 @@ absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
   }
 }
 
-absl::Status Replay::Add(standby::Definitions definitions) {
+absl::Status Replay::Add(const standby::Definitions& definitions) {
   if (definitions.is_first) next_copied_.emplace();
   cluster::CopiedDefinitions& copied = next_copied_ ? *next_copied_ : copied_;
   WARREN_RETURN_IF_ERROR(copied.Apply(definitions.steps));
@@ -135,7 +136,7 @@ absl::Status Replay::Add(standby::Piece piece) {
     tracked.present.Clear();
   }
   for (raft::Entry& entry : piece.entries) {
-    WARREN_ASSIGN_OR_RETURN(auto outline, queue.machine->OutlineOf(entry), NameOf(queue));
+    WARREN_ASSIGN_OR_RETURN(auto outline, queue.machine->ExtractOutline(entry), NameOf(queue));
     if (!queue.stores_chunks()) {
       tracked.present.Insert(entry.id.index.value());
     } else if (outline.has_contents) {

@@ -13,10 +13,10 @@ constexpr uint64_t kRecordsPerCleanUp = 4096;
 }  // namespace
 
 // The records have the outlines of the contents.
-absl::StatusOr<StandbyCopy::Outline> StandbyCopy::OutlineOf(const raft::Entry& entry) const {
+absl::StatusOr<StandbyCopy::Outline> StandbyCopy::ExtractOutline(const raft::Entry& entry) const {
   if (standby::CopyLog::IsRecord(entry))
     return Outline{.payload = base::Bytes::Copy(entry.payload.view())};
-  WARREN_ASSIGN_OR_RETURN(const Outline inner, log_.machine().OutlineOf(entry));
+  WARREN_ASSIGN_OR_RETURN(const Outline inner, log_.machine().ExtractOutline(entry));
   return Outline{.has_contents = inner.has_contents};
 }
 

@@ -33,7 +33,7 @@ class StandbyCopy final : public standby::CopiedMachine {
     return std::move(log_).ReleaseMachine();
   }
 
-  absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
+  absl::StatusOr<Outline> ExtractOutline(const raft::Entry& entry) const override;
   void Apply(const raft::Entry& outline) override { Execute(outline, Release::kApply); }
   absl::Status Restore(std::string_view state) override { return log_.Restore(state).status(); }
 

@@ -28,7 +28,7 @@ using admin::v1::BackupReport;
 using admin::v1::SeriesReport;
 
 // Without --follow, a backup gives up if its node is away for so long.
-constexpr absl::Duration kBackupPatience = absl::Seconds(60);
+constexpr absl::Duration kBackupSilenceMax = absl::Seconds(60);
 // With --follow, series end by their size, so --keep alone could keep only minutes.
 constexpr absl::Duration kFollowerKeepsFor = absl::Hours(24);
 constexpr absl::Duration kClocksDifferBy = absl::Minutes(5);
@@ -138,7 +138,7 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
   options.warn = WarnNow;
   backup::Recorder recorder(archive, std::move(options));
   WARREN_RETURN_IF_ERROR(RecordFlow(&call.node(), &recorder,
-                                    follows ? absl::InfiniteDuration() : kBackupPatience,
+                                    follows ? absl::InfiniteDuration() : kBackupSilenceMax,
                                     ProgressPrinter(call)));
   WARREN_RETURN_IF_ERROR(recorder.Release());
   if (follows && !recorder.manifest().IsUsable()) return recorder.manifest();

@@ -146,7 +146,7 @@ absl::Status ReportStoredCut(Node* node, const admin::v1::StoredCut& cut) {
   return noted.error_code() == grpc::StatusCode::UNIMPLEMENTED ? absl::OkStatus() : FromGrpc(noted);
 }
 
-absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration patience,
+absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration silence_max,
                         const backup::ProgressFn& progress) {
   WARREN_RETURN_IF_ERROR(node->Connect());
   backup_is_stopped = false;
@@ -172,7 +172,7 @@ absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration p
     if (end.why.ok()) continue;
     if (!worked_at) return base::Annotate(end.why, "node " + node->ToText());
     lost = NotConnected(*node, *recorder, end.why);
-    if (base::SystemClock().Now() - *worked_at > patience || absl::IsDeadlineExceeded(end.why) ||
+    if (base::SystemClock().Now() - *worked_at > silence_max || absl::IsDeadlineExceeded(end.why) ||
         absl::EndsWith(end.why.message(), kNotActive))
       break;
     progress(absl::StrCat(lost.message(), "; trying again"));

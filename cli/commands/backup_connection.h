@@ -11,9 +11,9 @@
 namespace warren::cli {
 
 // Returns when the recorder is done, or after SIGINT or SIGTERM, with all frames flushed. Once the
-// flow has begun, it connects again after a failure, and gives up after `patience` without a frame,
-// or at once if waiting does not help. A signal while it is not connected is an error.
-absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration patience,
+// flow has begun, it connects again after a failure, and gives up after `silence_max` without a
+// frame, or at once if waiting does not help. A signal while it is not connected is an error.
+absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration silence_max,
                         const backup::ProgressFn& progress);
 
 // Tells the cluster the age of its last backup. A node of an earlier version ignores that.

@@ -308,10 +308,10 @@ absl::Status SwitchOver(Call& call) {
   const absl::Duration timeout = std::min(TimeoutOr(call, kSwitchoverTimeout), absl::Hours(1));
   admin::v1::SwitchOverRequest request;
   request.set_timeout_milliseconds(static_cast<uint64_t>(absl::ToInt64Milliseconds(timeout)));
-  return RunAs(call, call.line(), timeout + kPromotionTimeout, [&request](Call& patient) {
-    Output& output = patient.output();
+  return RunAs(call, call.line(), timeout + kPromotionTimeout, [&request](Call& longer) {
+    Output& output = longer.output();
     StandbyStatus status;
-    WARREN_RETURN_IF_ERROR(patient.node().Ask(&Sites::PreviewSwitchOver, request, &status));
+    WARREN_RETURN_IF_ERROR(longer.node().Ask(&Sites::PreviewSwitchOver, request, &status));
     output.Remark(
         "The active site disconnects its clients, and becomes the standby. It keeps its queues as "
         "the copies; with an earlier version at either site, it copies the backlog again.\nUntil "
@@ -319,12 +319,12 @@ absl::Status SwitchOver(Call& call) {
         "force.\nTransient queues lose their messages.");
     if (status.excluded_queues() > 0) output.Remark(ExcludedText(status, "lose their messages"));
     output.Flush();
-    if (!IsDryRun(patient)) {
-      const absl::Status switched = patient.node().Ask(&Sites::SwitchOver, request, &status);
+    if (!IsDryRun(longer)) {
+      const absl::Status switched = longer.node().Ask(&Sites::SwitchOver, request, &status);
       if (!switched.ok()) return ExplainTimeout(switched);
     }
     if (!output.WritesText()) PrintStatus(status, &output);
-    output.Remark(IsDryRun(patient)
+    output.Remark(IsDryRun(longer)
                       ? "dry run: nothing was changed"
                       : absl::StrCat("This site is active, in epoch ", status.epoch(), "."));
     return absl::OkStatus();
@@ -393,15 +393,14 @@ absl::Status Promote(Call& call) {
 }
 
 absl::Status SplitOff(Call& call) {
-  return RunAs(call, call.line(), TimeoutOr(call, kPromotionTimeout), [](Call& patient) {
-    Output& output = patient.output();
+  return RunAs(call, call.line(), TimeoutOr(call, kPromotionTimeout), [](Call& longer) {
+    Output& output = longer.output();
     StandbyStatus status;
-    WARREN_RETURN_IF_ERROR(ExplainTimeout(
-        patient.node().Ask(IsDryRun(patient) ? &Sites::PreviewSplitOff : &Sites::SplitOff,
-                           StandbyRequest(), &status)));
+    WARREN_RETURN_IF_ERROR(ExplainTimeout(longer.node().Ask(
+        IsDryRun(longer) ? &Sites::PreviewSplitOff : &Sites::SplitOff, StandbyRequest(), &status)));
     (output.WritesText() ? PrintIncomplete : PrintStatus)(status, &output);
     output.Remark(
-        IsDryRun(patient)
+        IsDryRun(longer)
             ? "dry run: this standby would become a cluster of its own, with all links paused"
             : "This is now a cluster of its own, and its shovels and upstreams are paused. Resume "
               "only those that neither read a queue of production nor publish to it.\nStatic "
@@ -420,7 +419,7 @@ absl::Status Rejoin(Call& call) {
 
 absl::Status ReturnCopies(Call& call) {
   return RunAs(call, call.line(), TimeoutOr(call, absl::InfiniteDuration()),
-               [](Call& patient) { return ReturnSetAside(patient, WordsOf(patient)); });
+               [](Call& longer) { return ReturnSetAside(longer, WordsOf(longer)); });
 }
 
 absl::Status DiscardCopies(Call& call) { return DiscardSetAside(call, WordsOf(call)); }

@@ -16,12 +16,12 @@ namespace warren::links::testing {
 class SessionConnection : public amqp::client::Connection, public amqp::client::SessionHost {
  public:
   using Channel = amqp::client::Channel;
-  using Session = amqp::client::Session;
+  using ClientSession = amqp::client::ClientSession;
 
   explicit SessionConnection(const amqp::client::ConnectionOptions& options)
       : session_(options, this) {}
 
-  Session& session() { return session_; }
+  ClientSession& session() { return session_; }
   bool is_reported_closed() const { return is_reported_closed_; }
   // `connection` keeps `opened` until the end of the handshake.
   static void AwaitOpen(const std::shared_ptr<SessionConnection>& connection, OnOpened opened) {
@@ -49,7 +49,7 @@ class SessionConnection : public amqp::client::Connection, public amqp::client::
     session_.Close();
     OnOutput();
   }
-  bool is_open() const override { return session_.state() == Session::State::kOpen; }
+  bool is_open() const override { return session_.state() == ClientSession::State::kOpen; }
   size_t unwritten_bytes() const override { return session_.output().size(); }
   bool WouldBlock() const override { return false; }
   void OnWritable(absl::AnyInvocable<void()> /*callback*/) override {}
@@ -86,7 +86,7 @@ class SessionConnection : public amqp::client::Connection, public amqp::client::
   void OnBlocked(std::string_view /*reason*/) override {}
   void OnUnblocked() override {}
 
-  Session session_;
+  ClientSession session_;
   bool is_paused_ = false;
   bool is_reported_closed_ = false;
   std::optional<absl::Status> why_closed_;

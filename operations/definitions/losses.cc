@@ -162,8 +162,8 @@ absl::Status ReportLosses(const Context& context, const Question& question, Repo
 }
 
 Losses AskForLosses(const Context& context, const std::vector<PlannedChange>& changes) {
-  Context patient = context;
-  patient.node_timeout = 5 * kWorkPerQuestion;
+  Context longer = context;
+  longer.node_timeout = 5 * kWorkPerQuestion;
   const base::MonotonicTime until = context.clock.Now() + kWorkPerPreview;
   Losses losses;
   for (size_t begin = 0; begin < changes.size(); begin += kQueuesPerQuestion) {
@@ -177,7 +177,7 @@ Losses AskForLosses(const Context& context, const std::vector<PlannedChange>& ch
       if (change.config)
         queue::EncodeCommand(queue::Configure{*change.config}, planned.mutable_configure());
     }
-    const ClusterReport report = patient.AskAll(question);
+    const ClusterReport report = longer.AskAll(question);
     for (const reports::Loss& loss : report.all.losses())
       losses[cluster::GroupId(loss.group())] = loss;
   }

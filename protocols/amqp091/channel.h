@@ -58,9 +58,10 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   void Handle(const amqp::ChannelCloseOk& method);
   void Handle(const amqp::AccessRequest& method);
   template <typename MethodT>
-  void Handle(const MethodT& method);                        // Methods that clients must not send.
-  void Refuse(amqp::ReplyCode code, std::string_view text);  // The current method, like Passes().
-  bool Passes(Refusal&& refusal) {
+  void Handle(const MethodT& method);  // Methods that clients must not send.
+  void Refuse(amqp::ReplyCode code,
+              std::string_view text);  // The current method, like ContinueUnless().
+  bool ContinueUnless(Refusal&& refusal) {
     if (!refusal) return true;
     refusal->method = method_;
     Fail(*std::move(refusal));
@@ -160,7 +161,7 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
 template <typename MethodT>
 void Channel::Send(const MethodT& method) {
   amqp::AppendMethodFrame(&connection_.output(), number(), method);
-  connection_.Dirty();
+  connection_.RequestFlush();
 }
 
 template <typename Result, typename Fn>
@@ -169,7 +170,7 @@ ResultFn<Result> Channel::Answer(Fn fn) {
   return Guard(
       [this, method = method_, fn = std::move(fn)](DirectoryResult<Result> result) mutable {
         method_ = method;
-        if (Passes(RefusalOf(result))) fn(std::get<Result>(result));
+        if (ContinueUnless(RefusalOf(result))) fn(std::get<Result>(result));
         SetBusy(false);
       });
 }

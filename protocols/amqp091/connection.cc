@@ -20,7 +20,7 @@ Connection::~Connection() { RemoveChannels(); }
 
 void Connection::FlushLater(uint16_t channel) {
   to_flush_.push_back(channel);
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::Resume() {
@@ -66,12 +66,12 @@ void Connection::OpenChannel(uint16_t number) {
   }
   AddChannel(std::make_unique<Channel>(this, number));
   amqp::AppendMethodFrame(&output(), number, amqp::ChannelOpenOk{});
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::NoteClosed(uint16_t channel) {
   closed_channels_.push_back(channel);
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::RemoveClosedChannels() {

@@ -105,7 +105,7 @@ class Connection final : public SocketClient {
   template <typename MethodT>
   void Send(const MethodT& method) {
     amqp::AppendMethodFrame(&output(), 0, method);
-    Dirty();
+    RequestFlush();
   }
   void OnConnectionMethod(const amqp::Method& method);
   void OnUnexpected(const amqp::Method& method);

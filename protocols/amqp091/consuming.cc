@@ -112,18 +112,19 @@ void Channel::Handle(const amqp::BasicGet& method) {
 // ---- Acknowledgements ---------------------------------------------------------------------------
 
 void Channel::Handle(const amqp::BasicAck& method) {
-  Passes(Settle(method.delivery_tag, method.multiple, queue::Verdict::kSettle, transaction_));
+  ContinueUnless(
+      Settle(method.delivery_tag, method.multiple, queue::Verdict::kSettle, transaction_));
 }
 
 void Channel::Handle(const amqp::BasicNack& method) {
   const queue::Verdict verdict = method.requeue ? NackVerdict() : queue::Verdict::kDeadLetter;
-  Passes(Settle(method.delivery_tag, method.multiple, verdict, transaction_));
+  ContinueUnless(Settle(method.delivery_tag, method.multiple, verdict, transaction_));
 }
 
 void Channel::Handle(const amqp::BasicReject& method) {
   const queue::Verdict verdict =
       method.requeue ? queue::Verdict::kFail : queue::Verdict::kDeadLetter;
-  Passes(Settle(method.delivery_tag, /*multiple=*/false, verdict, transaction_));
+  ContinueUnless(Settle(method.delivery_tag, /*multiple=*/false, verdict, transaction_));
 }
 
 // Takes effect immediately, even in a transaction. Messages that the transaction has settled remain

@@ -54,7 +54,7 @@ void Channel::Deliver(const Deliveries& deliveries) {
     *at = amqp::kFrameEnd;
     WriteMessage(*message, delivered, queue, positions ? &*positions : nullptr);
   }
-  connection_.Dirty();
+  connection_.RequestFlush();
 }
 
 // `queue` is null for direct replies.

@@ -158,7 +158,7 @@ void Connection::OnTuneOk(const amqp::ConnectionTuneOk& tune) {
   SetHeartbeats(absl::Seconds(tune.heartbeat),
                 absl::Seconds(tune.heartbeat));  // The client decides.
   state_ = State::kTuned;
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::OnOpen(const amqp::ConnectionOpen& open) {

@@ -52,7 +52,7 @@ void Channel::RefuseUnfinished(const amqp::ReplyError& error) {
   connection_.platform().unfinished->End(&unfinished_);
   content_ = ContentAssembler();
   method_ = amqp::BasicPublish::kId;
-  Passes(error);
+  ContinueUnless(error);
 }
 
 void Channel::PublishContent() {
@@ -73,7 +73,7 @@ void Channel::PublishContent() {
   // Closing the channel is harder to overlook, but would end its consumers.
   if (refusal && publisher().TakeRejection() && Consumes() && !confirms_ && !is_transactional_)
     return Return(*refusal);
-  const bool is_accepted = Passes(std::move(refusal));
+  const bool is_accepted = ContinueUnless(std::move(refusal));
   const Publisher::State state = publisher().state();
   if (is_accepted && state != Publisher::State::kReady) SetBusy(true);
   if (state != Publisher::State::kAwaitsAccess) return content_.Forget();
@@ -156,7 +156,7 @@ void Channel::Handle(const amqp::TxSelect&) {
 }
 
 bool Channel::BeginTransaction() {
-  if (!Passes(transactions().Begin(""))) return false;
+  if (!ContinueUnless(transactions().Begin(""))) return false;
   transaction_ = transactions().Find("");
   return true;
 }

@@ -152,7 +152,7 @@ void Connection::Connect(Frame frame, bool is_implicit) {
 }
 
 void Connection::OnEntered(Frame frame, bool is_implicit) {
-  auto session = std::make_unique<Session>(this);
+  auto session = std::make_unique<StompSession>(this);
   session_ = session.get();
   session_name_ = GenerateName("session-");
   AddChannel(std::move(session));
@@ -190,7 +190,7 @@ void Connection::Send(std::string head, const base::Bytes& body) {
     append(body.view());
   }
   append({"\0\n", 2});
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::Flush() {

@@ -11,10 +11,10 @@
 
 namespace warren::broker::stomp {
 
-class Session;
+class StompSession;
 
-// Parses frames, and handles CONNECT, heartbeats and errors. After CONNECT, its Session executes
-// the frames one after the other; while one waits, the connection is not read.
+// Parses frames, and handles CONNECT, heartbeats and errors. After CONNECT, its StompSession
+// executes the frames one after the other; while one waits, the connection is not read.
 //
 // Thread safety: its shard only.
 class Connection final : public SocketClient, private UnfinishedBodies::Receiver {
@@ -59,7 +59,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   FrameParser parser_;
   UnfinishedBodies::BodyId unfinished_ = 0;  // The frame in parser_; 0 if it is not counted.
   uint64_t counted_bytes_ = 0;
-  Session* session_ = nullptr;  // Null before CONNECTED.
+  StompSession* session_ = nullptr;  // Null before CONNECTED.
   std::string session_name_;
   bool is_closing_ = false;
   bool is_over_ = false;

@@ -9,7 +9,7 @@
 
 namespace warren::broker::stomp {
 
-void Session::Execute(Frame frame) {
+void StompSession::Execute(Frame frame) {
   frame_ = std::move(frame);
   const std::string& command = frame_.command;
   if (command == "SEND") return Send();
@@ -26,13 +26,13 @@ void Session::Execute(Frame frame) {
   FlushLater();
 }
 
-void Session::Finish(uint64_t confirm) {
+void StompSession::Finish(uint64_t confirm) {
   AddReceipt(ReceiptHeader(frame_), confirm);
   frame_ = Frame();
   if (std::exchange(is_busy_, false)) connection_.Resume();
 }
 
-void Session::Reject(std::string_view message, std::string_view detail) {
+void StompSession::Reject(std::string_view message, std::string_view detail) {
   if (std::exchange(prepares_message_, false)) RecordRefused(connection_, 1, detail);
   SendReceipts();
   connection_.Report(message, detail, ReceiptHeader(frame_));
@@ -40,7 +40,7 @@ void Session::Reject(std::string_view message, std::string_view detail) {
   Finish();
 }
 
-bool Session::Passes(const Refusal& refusal) {
+bool StompSession::ContinueUnless(const Refusal& refusal) {
   if (!refusal) return true;
   if (std::exchange(prepares_message_, false)) RecordRefused(connection_, 1, refusal->text);
   SendReceipts();
@@ -48,7 +48,7 @@ bool Session::Passes(const Refusal& refusal) {
   return false;
 }
 
-std::optional<Address> Session::ReadDestination(const char* header) {
+std::optional<Address> StompSession::ReadDestination(const char* header) {
   const std::string* const text = frame_.Find(header);
   if (text == nullptr) {
     Reject("Missing destination",
@@ -64,14 +64,14 @@ std::optional<Address> Session::ReadDestination(const char* header) {
 
 // ---- Receipts -----------------------------------------------------------------------------------
 
-void Session::AddReceipt(std::string header, uint64_t confirm) {
+void StompSession::AddReceipt(std::string header, uint64_t confirm) {
   if (header.empty()) return;
   receipt_bytes_ += header.size();
   receipts_.push_back({.header = std::move(header), .confirm = confirm});
   if (confirm == 0) SendReceipts();
 }
 
-void Session::SendReceipts() {
+void StompSession::SendReceipts() {
   if (has_refused_message_) return;
   const bool was_busy = IsBusy();
   std::optional<uint64_t> refused;
@@ -98,10 +98,10 @@ void Session::SendReceipts() {
       receipt == receipts_.end() ? ReceiptHeader(frame_) : receipt->header);
 }
 
-void Session::Flush() {
+void StompSession::Flush() {
   FlushConsumers();
   SendReceipts();
-  if (frame_.command != "DISCONNECT" || !Passes(publisher().CheckStalled())) return;
+  if (frame_.command != "DISCONNECT" || !ContinueUnless(publisher().CheckStalled())) return;
   if (!receipts_.empty() || publisher().has_waiting()) return;
   const std::string receipt = ReceiptHeader(frame_);
   connection_.Close(receipt.empty() ? "" : "RECEIPT\n" + receipt);
@@ -109,7 +109,7 @@ void Session::Flush() {
 
 // ---- SEND ---------------------------------------------------------------------------------------
 
-void Session::Send() {
+void StompSession::Send() {
   constexpr size_t kDeclaredMax = 1024;
   Transaction* transaction = nullptr;
   prepares_message_ = true;
@@ -134,7 +134,7 @@ void Session::Send() {
 }
 
 // Each /temp-queue/NAME of the connection has an exclusive queue, and a subscription with that id.
-void Session::PrepareReplies() {
+void StompSession::PrepareReplies() {
   if (!properties_.reply_to) return Publish();
   const std::optional<Address> address = ReadDestination("reply-to");
   if (!address) return;
@@ -154,7 +154,7 @@ void Session::PrepareReplies() {
                           }));
 }
 
-void Session::Publish() {
+void StompSession::Publish() {
   prepares_message_ = false;
   const std::string* const name = frame_.Find("transaction");
   Transaction* const transaction = name == nullptr ? nullptr : transactions().Find(*name);
@@ -171,14 +171,15 @@ void Session::Publish() {
                                                  : transactions().Publish(transaction, message);
   if (refusal && publisher().TakeRejection() && transaction == nullptr)
     return Reject("Quota reached", refusal->text);
-  if (!Passes(refusal)) return;
+  if (!ContinueUnless(refusal)) return;
   const Publisher::State state = publisher().state();
   is_busy_ = is_busy_ || state != Publisher::State::kReady;
   if (state == Publisher::State::kAwaitsAccess) return;
   confirm_ = message.wants_confirm ? publisher().confirms().last() : 0;
   if (confirm_ != 0) unconfirmed_.insert(confirm_);
   if (std::string receipt = transaction == nullptr ? "" : ReceiptHeader(frame_); !receipt.empty()) {
-    if (!Passes(transactions().Charge(transaction, sizeof(receipt) + receipt.size()))) return;
+    if (!ContinueUnless(transactions().Charge(transaction, sizeof(receipt) + receipt.size())))
+      return;
     open_transactions_[*name].receipts.push_back(std::move(receipt));
     frame_.headers.erase("receipt");
   }
@@ -187,7 +188,7 @@ void Session::Publish() {
 
 // ---- Transactions -------------------------------------------------------------------------------
 
-bool Session::ReadTransaction(Transaction** transaction) {
+bool StompSession::ReadTransaction(Transaction** transaction) {
   const std::string* const name = frame_.Find("transaction");
   *transaction = name == nullptr ? nullptr : transactions().Find(*name);
   if (name == nullptr || *transaction != nullptr) return true;
@@ -195,16 +196,16 @@ bool Session::ReadTransaction(Transaction** transaction) {
   return false;
 }
 
-void Session::Begin() {
+void StompSession::Begin() {
   const std::string* const name = frame_.Find("transaction");
   if (name == nullptr)
     return Reject("Missing transaction", "'BEGIN' must include a 'transaction' header");
   if (transactions().Find(*name) != nullptr)
     return Reject("Bad transaction", absl::StrCat("the transaction '", *name, "' is already open"));
-  if (Passes(transactions().Begin(*name))) Finish();
+  if (ContinueUnless(transactions().Begin(*name))) Finish();
 }
 
-void Session::EndTransaction() {
+void StompSession::EndTransaction() {
   Transaction* transaction = nullptr;
   if (!ReadTransaction(&transaction)) return;
   if (transaction == nullptr)

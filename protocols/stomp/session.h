@@ -1,4 +1,4 @@
-// Session: executes the frames of a STOMP client after CONNECT.
+// StompSession: executes the frames of a STOMP client after CONNECT.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ namespace warren::broker::stomp {
 // Receipts are sent in the order of their frames. That of a SEND frame waits for the confirm.
 //
 // Thread safety: its shard only.
-class Session final : public ClientChannel {
+class StompSession final : public ClientChannel {
  public:
-  explicit Session(Connection* connection)
+  explicit StompSession(Connection* connection)
       : ClientChannel(connection, 1), connection_(*connection) {}
 
   void Execute(Frame frame);  // Requires: not busy.
   bool IsBusy() const { return is_busy_ || receipt_bytes_ > kReceiptBytesMax; }
   void Flush();
-  void FlushLater() override { connection_.Dirty(); }
+  void FlushLater() override { connection_.RequestFlush(); }
 
  private:
   static constexpr size_t kReceiptBytesMax = size_t{1} << 20;  // Of waiting receipts.
@@ -52,10 +52,11 @@ class Session final : public ClientChannel {
     std::vector<std::pair<std::string, uint64_t>> settled;  // Consumer tags and delivery tags.
   };
 
-  // session.cc: each frame ends with one call of Finish(), Reject() or a refusal in Passes().
+  // session.cc: each frame ends with one call of Finish(), Reject() or a refusal in
+  // ContinueUnless().
   void Finish(uint64_t confirm = 0);
   void Reject(std::string_view message, std::string_view detail);
-  bool Passes(const Refusal& refusal);
+  bool ContinueUnless(const Refusal& refusal);
   template <typename Result, typename Fn>
   ResultFn<Result> Then(Fn fn);  // The session is busy until the frame ends.
   void AddReceipt(std::string header, uint64_t confirm);
@@ -105,10 +106,10 @@ class Session final : public ClientChannel {
 };
 
 template <typename Result, typename Fn>
-ResultFn<Result> Session::Then(Fn fn) {
+ResultFn<Result> StompSession::Then(Fn fn) {
   is_busy_ = true;
   return Guard([this, fn = std::move(fn)](DirectoryResult<Result> result) mutable {
-    if (Passes(RefusalOf(result))) fn(std::get<Result>(result));
+    if (ContinueUnless(RefusalOf(result))) fn(std::get<Result>(result));
   });
 }
 

@@ -1,4 +1,4 @@
-// Session: SUBSCRIBE, UNSUBSCRIBE, ACK, NACK and MESSAGE.
+// StompSession: SUBSCRIBE, UNSUBSCRIBE, ACK, NACK and MESSAGE.
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -10,12 +10,12 @@
 namespace warren::broker::stomp {
 
 // Without an id, the destination names the subscription.
-std::string Session::ConsumerTag() const {
+std::string StompSession::ConsumerTag() const {
   const std::string* const id = frame_.Find("id");
   return id != nullptr ? "T_" + *id : "Q_" + frame_.Get("destination");
 }
 
-void Session::Subscribe() {
+void StompSession::Subscribe() {
   const std::optional<Address> source = ReadDestination("destination");
   if (!source) return;
   if (source->kind == Address::Kind::kTemporary || source->kind == Address::Kind::kReply) {
@@ -55,8 +55,8 @@ void Session::Subscribe() {
   StartConsumer(std::move(subscription), std::move(options), [this] { Finish(); });
 }
 
-void Session::DeclareAndConsume(const Address& source, Subscription subscription,
-                                Consumer::Options options) {
+void StompSession::DeclareAndConsume(const Address& source, Subscription subscription,
+                                     Consumer::Options options) {
   absl::StatusOr<QueueDeclaration> queue = QueueFor(source, frame_);
   if (!queue.ok()) return Reject("Processing error", std::string(queue.status().message()));
   if (subscription.has_own_queue && queue->durable && frame_.Find("id") == nullptr) {
@@ -78,15 +78,15 @@ void Session::DeclareAndConsume(const Address& source, Subscription subscription
   }));
 }
 
-void Session::StartConsumer(Subscription subscription, Consumer::Options options,
-                            base::Callback<void()> then) {
+void StompSession::StartConsumer(Subscription subscription, Consumer::Options options,
+                                 base::Callback<void()> then) {
   std::string queue = subscription.queue;
   subscriptions_[options.tag] = std::move(subscription);
   Consume(std::move(queue), std::move(options),
           Then<Changed>([next = std::move(then)](Changed) mutable { next(); }));
 }
 
-void Session::Unsubscribe() {
+void StompSession::Unsubscribe() {
   if (frame_.Find("id") == nullptr && frame_.Find("destination") == nullptr) {
     return Reject("Missing destination or id",
                   "UNSUBSCRIBE must include a 'destination' or 'id' header");
@@ -105,18 +105,18 @@ void Session::Unsubscribe() {
          }));
 }
 
-void Session::OnCancelledByBroker(const std::string& tag, ConsumerEnd why) {
+void StompSession::OnCancelledByBroker(const std::string& tag, ConsumerEnd why) {
   EndSubscription(
       tag, why == ConsumerEnd::kTimedOut
                ? "a message was not acknowledged in time"
                : "the queue was deleted or is unreachable, or the user may no longer read it");
 }
 
-void Session::OnEvicted(const std::string& tag) {
+void StompSession::OnEvicted(const std::string& tag) {
   EndSubscription(tag, "an operator has cancelled the subscription");
 }
 
-void Session::EndSubscription(const std::string& tag, const char* reason) {
+void StompSession::EndSubscription(const std::string& tag, const char* reason) {
   const Subscription ended = std::move(subscriptions_.extract(tag).mapped());
   for (const uint64_t each : ended.unacked) Requeue(each);
   std::string header;
@@ -126,7 +126,7 @@ void Session::EndSubscription(const std::string& tag, const char* reason) {
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-void Session::Deliver(const Deliveries& deliveries) {
+void StompSession::Deliver(const Deliveries& deliveries) {
   Subscription& subscription = subscriptions_.find(deliveries.consumer_tag)->second;
   uint64_t tag = deliveries.first.value();
   subscription.first_tag = std::min(subscription.first_tag, tag);
@@ -160,11 +160,11 @@ void Session::Deliver(const Deliveries& deliveries) {
 }
 
 // As if the connection had ended. The tag is known, so the request cannot be refused.
-void Session::Requeue(uint64_t tag) {
+void StompSession::Requeue(uint64_t tag) {
   Settle(tag, /*multiple=*/false, queue::Verdict::kFail, nullptr);
 }
 
-void Session::Acknowledge() {
+void StompSession::Acknowledge() {
   Transaction* transaction = nullptr;
   if (!ReadTransaction(&transaction)) return;
   const char* const header = connection_.protocol().version == "1.2" ? "id" : "message-id";
@@ -183,8 +183,8 @@ void Session::Acknowledge() {
   absl::btree_set<uint64_t>& unacked = found->second.unacked;
   const auto last = unacked.find(tag);
   if (last == unacked.end()) {
-    Passes(amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
-                        absl::StrCat("unknown delivery tag ", tag)));
+    ContinueUnless(amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
+                                absl::StrCat("unknown delivery tag ", tag)));
     return;
   }
   const bool requeues = frame_.IsTrue("requeue", connection_.stomp_config().nack_requeues);
@@ -194,7 +194,7 @@ void Session::Acknowledge() {
   // A cumulative acknowledgement covers only the messages of its own subscription.
   const auto first = found->second.is_cumulative ? unacked.begin() : last;
   for (auto each = first; each != std::next(last); ++each) {
-    if (!Passes(Settle(*each, /*multiple=*/false, verdict, transaction))) return;
+    if (!ContinueUnless(Settle(*each, /*multiple=*/false, verdict, transaction))) return;
     if (transaction != nullptr)
       open_transactions_[frame_.Get("transaction")].settled.emplace_back(found->first, *each);
   }

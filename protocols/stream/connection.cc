@@ -170,7 +170,7 @@ void Connection::Retry() {
 
 void Connection::RetryLater() {
   is_retry_due_ = true;
-  Dirty();
+  RequestFlush();
 }
 
 // ---- Events -------------------------------------------------------------------------------------
@@ -221,7 +221,7 @@ void Connection::End(std::string reason) {
   if (std::exchange(is_over_, true)) return;
   close_reason_ = std::move(reason);
   BeginClosing();
-  Dirty();
+  RequestFlush();
 }
 
 void Connection::OnClosed(const std::string& reason) {

@@ -15,7 +15,7 @@
 
 namespace warren::broker::stream_protocol {
 
-class Session;
+class StreamSession;
 
 inline constexpr std::string_view kProtocolName = "stream";
 
@@ -27,8 +27,8 @@ enum class Execution : uint8_t {
 };
 
 // Finds frames, and handles the handshake, new secrets, heartbeats and closing. After Open, its
-// Session executes all other frames in their order. While a frame waits, the connection is not
-// read.
+// StreamSession executes all other frames in their order. While a frame waits, the connection is
+// not read.
 //
 // Thread safety: its shard only.
 class Connection final : public SocketClient, private UnfinishedBodies::Receiver {
@@ -66,7 +66,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
     if (is_over_) return;
     if constexpr (requires { command.code; }) CountCode(command.code);
     AppendFrame(command, &output());
-    Dirty();
+    RequestFlush();
   }
   void CountCode(Code code) const;
   void Retry();       // Executes the frame that waits, if there is one.
@@ -102,7 +102,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void SendHeartbeat() override { Send(Heartbeat()); }
   void OnHeartbeatsMissed() override { End("no heartbeat from the client"); }
   void OnTimer(base::MonotonicTime now) override;
-  void ResumeDeliveries() override { Dirty(); }
+  void ResumeDeliveries() override { RequestFlush(); }
   void CheckPermissions() override;
 
   struct LastAnswer {  // Sent after a delay; then the connection ends.
@@ -117,7 +117,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   amqp::PackedTable client_properties_;
   std::string mechanism_;     // Of the first login, like claimed_user_.
   std::string claimed_user_;  // The name that the client has sent.
-  std::unique_ptr<Session> session_;
+  std::unique_ptr<StreamSession> session_;
   base::Bytes waiting_frame_;
   std::optional<LastAnswer> refusal_;
   std::string close_reason_;  // For the log.

@@ -66,7 +66,7 @@ void Connection::Refuse(const Response& response, std::string reason) {
   AppendFrame(response, &refusal_->frame);
   close_reason_ = std::move(reason);
   SetTimer(refusal_->at);
-  Dirty();
+  RequestFlush();
 }
 
 // ---- SASL ---------------------------------------------------------------------------------------
@@ -158,7 +158,7 @@ void Connection::OnEntered(CorrelationId id, const Refusal& refusal) {
     return Refuse(OpenResponse{.correlation_id = id, .code = Code::kVhostAccessRefused},
                   refusal->text);
   }
-  session_ = std::make_unique<Session>(this);
+  session_ = std::make_unique<StreamSession>(this);
   const cluster::StreamAddresses::Address address = OwnAddress();
   const std::string port = std::to_string(address.port);
   const StringMap properties = {{"advertised_host", address.host}, {"advertised_port", port}};

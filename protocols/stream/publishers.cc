@@ -23,7 +23,7 @@ class Publishers::Publisher final : public StreamWriter {
   Publisher(Publishers* owner, Options options)
       : StreamWriter(&owner->connection_, std::move(options)), owner_(*owner) {}
 
-  void Record(const Run& run) {
+  void Record(const Publishers::Run& run) {
     CountOutcomes(run.count, /*is_confirmed=*/run.code == Code::kOk);
     outcomes.push_back(run);
     owner_.OnOutcomes(run.count);
@@ -43,7 +43,7 @@ class Publishers::Publisher final : public StreamWriter {
     Record({.first = stream::PublishingId(first.value()), .count = last - first + 1, .code = code});
   }
 
-  std::vector<Run> outcomes;              // Not sent yet.
+  std::vector<Publishers::Run> outcomes;  // Not sent yet.
   std::optional<CorrelationId> deletion;  // Of a DeletePublisher that waits.
   bool is_refused = false;                // By a quota, and for good.
 
@@ -51,7 +51,7 @@ class Publishers::Publisher final : public StreamWriter {
   Publishers& owner_;
 };
 
-Publishers::Publishers(Connection* connection, Session* session)
+Publishers::Publishers(Connection* connection, StreamSession* session)
     : connection_(*connection), session_(*session) {}
 
 Publishers::~Publishers() = default;
@@ -151,7 +151,7 @@ Execution Publishers::RefuseAll(const Frame& frame, Code code) {
   RecordErrors(connection_, refused.size(), code);
   connection_.counters()->refused += refused.size();  // No writer has seen them.
   Report(static_cast<PublisherId>(frame.fields.front()), refused);
-  connection_.Dirty();
+  connection_.RequestFlush();
   return Execution::kDone;
 }
 
@@ -195,7 +195,7 @@ Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
 void Publishers::OnOutcomes(uint64_t entries) {
   unconfirmed_ -= entries;
   is_flush_due_ = true;
-  connection_.Dirty();
+  connection_.RequestFlush();
   const Config& config = connection_.stream_config();
   const bool has_room =
       unconfirmed_ == 0 || unconfirmed_ + config.unconfirmed_room_min < config.unconfirmed_max;

@@ -14,7 +14,7 @@
 
 namespace warren::broker::stream_protocol {
 
-class Session;
+class StreamSession;
 
 // Passes entries to their StreamWriters, and reports the outcomes. The publishing id of an entry is
 // its ticket, so an unconfirmed entry needs no memory here.
@@ -26,7 +26,7 @@ class Session;
 class Publishers {
  public:
   // Both pointers must outlive it.
-  Publishers(Connection* connection, Session* session);
+  Publishers(Connection* connection, StreamSession* session);
   ~Publishers();
 
   Code Declare(const DeclarePublisher& request, std::shared_ptr<QueueHandle> handle);
@@ -59,7 +59,7 @@ class Publishers {
   Map::iterator Remove(Map::iterator at);
 
   Connection& connection_;
-  Session& session_;
+  StreamSession& session_;
   Map publishers_;
   uint64_t unconfirmed_ = 0;  // Entries of all publishers.
   bool is_throttled_ = false;

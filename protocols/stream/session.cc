@@ -41,18 +41,18 @@ Code CodeOf(const absl::Status& status) {
   return absl::IsNotFound(status) ? Code::kStreamDoesNotExist : Code::kStreamNotAvailable;
 }
 
-Session::Session(Connection* connection)
+StreamSession::StreamSession(Connection* connection)
     : connection_(*connection),
       platform_(connection->platform()),
       access_(connection, 0, this),
       publishers_(connection, this),
       subscriptions_(connection, this) {}
 
-Session::~Session() {
+StreamSession::~StreamSession() {
   if (awaited_room_ != nullptr) awaited_room_->Forget(this);
 }
 
-Execution Session::Execute(const Frame& frame) {
+Execution StreamSession::Execute(const Frame& frame) {
   if (checks_streams_) EndStreams();
   if (frame.id == Publish::kId || frame.id == PublishV2::kId) return publishers_.Publish(frame);
   bool is_done = false;
@@ -68,7 +68,7 @@ Execution Session::Execute(const Frame& frame) {
 }
 
 // The response to Delete precedes the MetadataUpdate.
-void Session::Flush() {
+void StreamSession::Flush() {
   if (checks_streams_ && !is_busy_) EndStreams();
   publishers_.Flush();
   subscriptions_.Flush();
@@ -76,11 +76,12 @@ void Session::Flush() {
 
 // ---- Finding streams ----------------------------------------------------------------------------
 
-bool Session::IsDecided() {
+bool StreamSession::IsDecided() {
   return access_.IsDecided([this] { connection_.Retry(); });
 }
 
-std::optional<Session::Found> Session::OpenStream(std::string_view name, QueueUse::Kind kind) {
+std::optional<StreamSession::Found> StreamSession::OpenStream(std::string_view name,
+                                                              QueueUse::Kind kind) {
   auto opened = access_.OpenStream(name, kind, [this] { connection_.Retry(); });
   if (!opened) return std::nullopt;
   if (opened->handle != nullptr) return Found{.handle = std::move(opened->handle)};
@@ -89,7 +90,7 @@ std::optional<Session::Found> Session::OpenStream(std::string_view name, QueueUs
 
 // ---- Publishers and subscriptions ---------------------------------------------------------------
 
-bool Session::On(const DeclarePublisher& request) {
+bool StreamSession::On(const DeclarePublisher& request) {
   std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kWriting);
   if (!found) return false;
   if (found->code == Code::kOk) {
@@ -101,12 +102,12 @@ bool Session::On(const DeclarePublisher& request) {
   return true;
 }
 
-bool Session::On(const DeletePublisher& request) {
+bool StreamSession::On(const DeletePublisher& request) {
   publishers_.Delete(request);
   return true;
 }
 
-bool Session::On(const Subscribe& request) {
+bool StreamSession::On(const Subscribe& request) {
   if (!HasTurnToRoute()) return false;  // It may look for its partition.
   std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kReading);
   if (!found) return false;
@@ -118,7 +119,7 @@ bool Session::On(const Subscribe& request) {
   return true;
 }
 
-bool Session::On(const StoreOffset& request) {
+bool StreamSession::On(const StoreOffset& request) {
   if (StorableReference(request.reference).empty()) return true;
   const std::optional<Found> found = OpenStream(request.stream, QueueUse::Kind::kReading);
   if (!found || found->code != Code::kOk) return found.has_value();
@@ -138,7 +139,8 @@ bool Session::On(const StoreOffset& request) {
 }
 
 // Only a new name needs memory. The request has no response, so a refusal ends the connection.
-void Session::StoreKnownOffset(const StoreOffset& request, std::shared_ptr<QueueHandle> handle) {
+void StreamSession::StoreKnownOffset(const StoreOffset& request,
+                                     std::shared_ptr<QueueHandle> handle) {
   is_busy_ = true;
   StreamHandle& stream = *handle->AsStream();
   const auto asked = asked_.insert(asked_.end(), std::move(handle));
@@ -159,7 +161,7 @@ void Session::StoreKnownOffset(const StoreOffset& request, std::shared_ptr<Queue
 
 // Calls ask(StreamHandle&, AnswerFn<Value>), and later fill(const Value&, Response*).
 template <typename Response, typename Value, typename Ask, typename Fill>
-bool Session::AskStream(CorrelationId id, std::string_view name, Ask ask, Fill fill) {
+bool StreamSession::AskStream(CorrelationId id, std::string_view name, Ask ask, Fill fill) {
   const std::optional<Found> found = OpenStream(name, QueueUse::Kind::kReading);
   if (!found) return false;
   if (found->code != Code::kOk) {
@@ -177,7 +179,7 @@ bool Session::AskStream(CorrelationId id, std::string_view name, Ask ask, Fill f
   return true;
 }
 
-bool Session::On(const QueryPublisherSequence& request) {
+bool StreamSession::On(const QueryPublisherSequence& request) {
   return AskStream<QueryPublisherSequenceResponse, FoundValue>(
       request.correlation_id, request.stream,
       [&request](StreamHandle& stream, auto done) {
@@ -189,7 +191,7 @@ bool Session::On(const QueryPublisherSequence& request) {
       });
 }
 
-bool Session::On(const QueryOffset& request) {
+bool StreamSession::On(const QueryOffset& request) {
   return AskStream<QueryOffsetResponse, FoundValue>(
       request.correlation_id, request.stream,
       [&request](StreamHandle& stream, auto done) {
@@ -202,7 +204,7 @@ bool Session::On(const QueryOffset& request) {
       });
 }
 
-bool Session::On(const ResolveOffsetSpec& request) {
+bool StreamSession::On(const ResolveOffsetSpec& request) {
   return AskStream<ResolveOffsetSpecResponse, stream::Offset>(
       request.correlation_id, request.stream,
       [&request](StreamHandle& stream, auto done) { stream.Locate(request.spec, std::move(done)); },
@@ -211,7 +213,7 @@ bool Session::On(const ResolveOffsetSpec& request) {
       });
 }
 
-bool Session::On(const StreamStats& request) {
+bool StreamSession::On(const StreamStats& request) {
   return AskStream<StreamStatsResponse, StreamStatus>(
       request.correlation_id, request.stream,
       [](StreamHandle& stream, auto done) { stream.GetStatus(kStatsTimeout, std::move(done)); },
@@ -222,24 +224,24 @@ bool Session::On(const StreamStats& request) {
 
 // ---- Ending the use of streams ------------------------------------------------------------------
 
-std::vector<QueueUse> Session::ListUses() const {
+std::vector<QueueUse> StreamSession::ListUses() const {
   std::vector<QueueUse> uses;
   publishers_.AddUsedStreams(&uses);
   subscriptions_.AddUsedStreams(&uses);
   return uses;
 }
 
-void Session::EndStreamLater(const std::string& stream) {
+void StreamSession::EndStreamLater(const std::string& stream) {
   ended_streams_.insert(stream);
   CheckStreamsLater();
 }
 
-void Session::CheckStreamsLater() {
+void StreamSession::CheckStreamsLater() {
   checks_streams_ = true;
-  connection_.Dirty();
+  connection_.RequestFlush();
 }
 
-void Session::EndStreams() {
+void StreamSession::EndStreams() {
   checks_streams_ = false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
   for (const QueueUse& use : ListUses()) {
@@ -254,11 +256,11 @@ void Session::EndStreams() {
   }
 }
 
-void Session::OnRevoked(const std::vector<QueueUse>& uses) {
+void StreamSession::OnRevoked(const std::vector<QueueUse>& uses) {
   for (const QueueUse& use : uses) EndStreamLater(use.queue->name);
 }
 
-void Session::AddTo(ConnectionRow* row) const {
+void StreamSession::AddTo(ConnectionRow* row) const {
   publishers_.AddTo(&row->stream_publishers);
   subscriptions_.AddTo(&row->stream_subscriptions);
 }

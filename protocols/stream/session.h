@@ -1,4 +1,4 @@
-// Session: the requests of a connection that has entered its vhost.
+// StreamSession: the requests of a connection that has entered its vhost.
 #pragma once
 
 #include <list>
@@ -25,12 +25,12 @@ namespace warren::broker::stream_protocol {
 // publishers and subscriptions, and sends MetadataUpdate.
 //
 // Thread safety: its shard only.
-class Session final : private QueuePublisher, private QueueAccess::Listener {
+class StreamSession final : private QueuePublisher, private QueueAccess::Listener {
  public:
-  explicit Session(Connection* connection);  // It must outlive the session.
-  ~Session() override;
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
+  explicit StreamSession(Connection* connection);  // It must outlive the session.
+  ~StreamSession() override;
+  StreamSession(const StreamSession&) = delete;
+  StreamSession& operator=(const StreamSession&) = delete;
 
   bool IsBusy() const {
     return is_busy_ || asked_.size() >= kQuestionsMax;

@@ -56,7 +56,7 @@ StreamSelection SelectionOf(const Subscribe& request) {
 }
 
 std::optional<ConsumerGroupName> GroupOf(const Subscribe& request, const VhostView& vhost,
-                                         Session* session) {
+                                         StreamSession* session) {
   const StringMap& properties = request.properties.entries;
   if (!IsSingleActive(properties)) return std::nullopt;
   ConsumerGroupName group{.name = std::string(*FindProperty(properties, "name")), .partition = {}};
@@ -155,7 +155,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
   void MarkReady() {
     if (credit_ == 0 || !is_reading_ || std::exchange(is_ready_, true)) return;
     owner_.ready_.push_back(this);
-    connection_.Dirty();
+    connection_.RequestFlush();
   }
 
   void Send(StreamChunk chunk) {
@@ -222,7 +222,7 @@ class Subscriptions::Subscription final : private StreamSubscription::Listener {
 
 // ---- All subscriptions --------------------------------------------------------------------------
 
-Subscriptions::Subscriptions(Connection* connection, Session* session)
+Subscriptions::Subscriptions(Connection* connection, StreamSession* session)
     : connection_(*connection), session_(*session) {}
 
 Subscriptions::~Subscriptions() { subscriptions_.clear(); }

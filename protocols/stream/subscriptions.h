@@ -15,7 +15,7 @@
 
 namespace warren::broker::stream_protocol {
 
-class Session;
+class StreamSession;
 
 // Delivers chunks while a subscription has credit and the socket has room. Nothing is read for
 // other subscriptions. A single active consumer reads only after its client has answered
@@ -25,7 +25,7 @@ class Session;
 class Subscriptions {
  public:
   // Both pointers must outlive it.
-  Subscriptions(Connection* connection, Session* session);
+  Subscriptions(Connection* connection, StreamSession* session);
   ~Subscriptions();
 
   // Answers when the stream has found the start, or has added the member to its group.
@@ -46,7 +46,7 @@ class Subscriptions {
   using Map = absl::btree_map<SubscriptionId, std::unique_ptr<Subscription>>;
 
   Connection& connection_;
-  Session& session_;
+  StreamSession& session_;
   Map subscriptions_;
   // The subscriptions that may have credit and chunks, in the order of their turns.
   std::vector<Subscription*> ready_;

@@ -107,7 +107,7 @@ class NodeList {
 
 // The response has only a code, so the reason for a refusal is logged.
 template <typename Response, typename Result>
-ResultFn<Result> Session::AnswerChange(CorrelationId id) {
+ResultFn<Result> StreamSession::AnswerChange(CorrelationId id) {
   is_busy_ = true;
   return lifetime_.Guard([this, id](const DirectoryResult<Result>& result) {
     if (const Refusal refusal = RefusalOf(result)) {
@@ -120,7 +120,7 @@ ResultFn<Result> Session::AnswerChange(CorrelationId id) {
   });
 }
 
-bool Session::On(const Create& request) {
+bool StreamSession::On(const Create& request) {
   if (!IsOwnName(request.stream)) {
     connection_.Send(CreateResponse{request.correlation_id, Code::kPreconditionFailed});
     return true;
@@ -134,7 +134,7 @@ bool Session::On(const Create& request) {
 }
 
 // The Declarer refuses a client without the permission, and audits that.
-bool Session::On(const Delete& request) {
+bool StreamSession::On(const Delete& request) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const bool is_allowed = access_.MayDeleteQueue(*topology, request.stream);
   if (!IsDecided()) return false;
@@ -149,7 +149,7 @@ bool Session::On(const Delete& request) {
   return true;
 }
 
-bool Session::On(const CreateSuperStream& request) {
+bool StreamSession::On(const CreateSuperStream& request) {
   access_.declarer().CreateSuperStream(
       {.name = std::string(request.super_stream),
        .partitions = {request.partitions.begin(), request.partitions.end()},
@@ -159,7 +159,7 @@ bool Session::On(const CreateSuperStream& request) {
   return true;
 }
 
-bool Session::On(const DeleteSuperStream& request) {
+bool StreamSession::On(const DeleteSuperStream& request) {
   access_.declarer().DeleteSuperStream(
       std::string(request.super_stream),
       AnswerChange<DeleteSuperStreamResponse, Changed>(request.correlation_id));
@@ -168,7 +168,7 @@ bool Session::On(const DeleteSuperStream& request) {
 
 // ---- Metadata -----------------------------------------------------------------------------------
 
-struct Session::MetadataAnswers {
+struct StreamSession::MetadataAnswers {
   struct Stream {
     Code code = Code::kOk;
     QueuePointer record = nullptr;
@@ -179,7 +179,7 @@ struct Session::MetadataAnswers {
   size_t missing = 0;
 };
 
-bool Session::On(const Metadata& request) {
+bool StreamSession::On(const Metadata& request) {
   if (request.streams.size() > kMetadataStreamsMax) {
     connection_.Fail(Code::kPreconditionFailed, absl::StrCat("Metadata may ask for at most ",
                                                              kMetadataStreamsMax, " streams"));
@@ -219,7 +219,7 @@ bool Session::On(const Metadata& request) {
 }
 
 // Any node serves any stream, so this node stands in for a leader that has no listener.
-void Session::AnswerMetadata(const MetadataAnswers& answers) {
+void StreamSession::AnswerMetadata(const MetadataAnswers& answers) {
   NodeList nodes(&connection_);
   MetadataResponse response{.correlation_id = answers.id};
   for (const auto& [name, stream] : answers.streams) {
@@ -242,19 +242,20 @@ void Session::AnswerMetadata(const MetadataAnswers& answers) {
 
 // ---- The partitions of super streams ------------------------------------------------------------
 
-bool Session::HasTurnToRoute() {
+bool StreamSession::HasTurnToRoute() {
   VhostTurns& turns = platform_.router->turns().routing;
   if (!turns.MustWait(connection_.vhost())) return true;
   turns.Wait(connection_.vhost(), lifetime_.Guard([this] { connection_.Retry(); }));
   return false;
 }
 
-void Session::CountRouteSteps(uint64_t steps) {
+void StreamSession::CountRouteSteps(uint64_t steps) {
   *connection_.route_steps() += steps;
   platform_.router->turns().routing.Count(connection_.vhost(), steps);
 }
 
-std::vector<const cluster::Binding*> Session::FindPartitions(const ExchangeView& super_stream) {
+std::vector<const cluster::Binding*> StreamSession::FindPartitions(
+    const ExchangeView& super_stream) {
   std::vector<const cluster::Binding*> partitions = PartitionsOf(super_stream);
   uint64_t steps = 0;  // A binding takes about a microsecond, and its arguments are searched.
   for (const cluster::Binding* const each : partitions)
@@ -263,7 +264,7 @@ std::vector<const cluster::Binding*> Session::FindPartitions(const ExchangeView&
   return partitions;
 }
 
-bool Session::On(const Route& request) {
+bool StreamSession::On(const Route& request) {
   if (!HasTurnToRoute()) return false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(connection_.vhost());
@@ -289,7 +290,7 @@ bool Session::On(const Route& request) {
   return true;
 }
 
-bool Session::On(const Partitions& request) {
+bool StreamSession::On(const Partitions& request) {
   if (!HasTurnToRoute()) return false;
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(connection_.vhost());

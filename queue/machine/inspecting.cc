@@ -14,7 +14,7 @@ void Insert(KeyRange keys, base::IntervalSet& set) {
   WARREN_CHECK(added == keys.size());
 }
 
-SessionView ViewOf(SessionId id, const Session& session) {
+SessionView ViewOf(SessionId id, const SessionState& session) {
   SessionView view{
       .session = id, .epoch = session.epoch, .last = session.last, .suspected_since = {}};
   if (session.IsSuspected()) view.suspected_since = session.suspected_since;

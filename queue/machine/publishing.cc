@@ -7,7 +7,7 @@ namespace warren::queue {
 
 void QueueState::On(const Publish& command) {
   bool repeated = false;
-  Session* session = Admit(command.stamp, &repeated);
+  SessionState* session = Admit(command.stamp, &repeated);
   if (repeated) RepeatResult(*session, command.stamp);
   if (repeated && Planted<PlantedBug::kRepeatCountedAsDuplicate>()) {
     balance_.in[Arrival::kPublished] += command.messages.size();
@@ -36,7 +36,7 @@ void QueueState::On(const Publish& command) {
   effects_->published.push_back(result);
 }
 
-void QueueState::RepeatResult(const Session& session, const Stamp& stamp) {
+void QueueState::RepeatResult(const SessionState& session, const Stamp& stamp) {
   PublishResult result{.session = stamp.session,
                        .number = stamp.number,
                        .first_refused = static_cast<uint32_t>(effects_->refused.size())};

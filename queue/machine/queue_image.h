@@ -45,7 +45,7 @@ struct QueueImage {
   std::optional<ConsumerId> active;                 // The single active consumer.
   std::vector<std::pair<int32_t, uint64_t>> turns;  // See Consumers::Turns().
   uint64_t next_order = 1;
-  std::map<SessionId, Session> sessions;
+  std::map<SessionId, SessionState> sessions;
   RetrySchedule retrying;
   DeadLetterQueue dead_letters;
   LazyValue<MessageTable> delayed_messages;

@@ -169,7 +169,7 @@ absl::Status ReadConsumers(base::Reader& reader, QueueImage& image) {
   return absl::OkStatus();
 }
 
-absl::Status ReadRefusals(base::Reader& reader, Session& session) {
+absl::Status ReadRefusals(base::Reader& reader, SessionState& session) {
   WARREN_ASSIGN_OR_RETURN(const uint64_t publishes, Count(reader, 4, "the refusals"));
   SessionNumber previous;
   for (uint64_t i = 0; i < publishes; ++i) {
@@ -200,7 +200,7 @@ absl::Status ReadSessions(base::Reader& reader, QueueImage& image) {
     if (!image.sessions.empty() && id <= image.sessions.rbegin()->first) {
       return DamagedImage("sessions are out of order");
     }
-    Session& session = image.sessions[id];
+    SessionState& session = image.sessions[id];
     session.epoch = SessionEpoch(reader.Varint64().value_or(0));
     session.last = SessionNumber(reader.Varint64().value_or(0));
     session.suspected_since = Time(reader.Varint64().value_or(0));

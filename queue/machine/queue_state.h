@@ -141,12 +141,12 @@ class QueueState {
   void Store(const NewMessage& message, Position position);
   Priority LevelOf(const NewMessage& message) const;
   MessageRecord RecordOf(const NewMessage& message, Position position) const;
-  void RepeatResult(const Session& session, const Stamp& stamp);
+  void RepeatResult(const SessionState& session, const Stamp& stamp);
 
   // Checks the session, epoch and number of a command. Returns the session if the command must be
   // applied. For a repeated command returns nullptr, or sets `repeated` if it is not null and
   // returns the session.
-  Session* Admit(const Stamp& stamp, bool* repeated = nullptr);
+  SessionState* Admit(const Stamp& stamp, bool* repeated = nullptr);
   void Report(SessionEventKind kind, SessionId session, SessionEpoch epoch, SessionNumber number);
   void Report(ConsumerEventKind kind, ConsumerId consumer);
   // Cancels the consumer, unless it is cancelled already, and reports the event.

@@ -15,8 +15,8 @@ void QueueState::Report(ConsumerEventKind kind, ConsumerId consumer) {
   effects_->consumers.push_back({.kind = kind, .consumer = consumer});
 }
 
-Session* QueueState::Admit(const Stamp& stamp, bool* repeated) {
-  Session* session = sessions_.Find(stamp.session);
+SessionState* QueueState::Admit(const Stamp& stamp, bool* repeated) {
+  SessionState* session = sessions_.Find(stamp.session);
   if (session == nullptr || stamp.epoch > session->epoch) {
     Report(SessionEventKind::kUnknown, stamp.session, stamp.epoch, stamp.number);
     return nullptr;
@@ -42,7 +42,7 @@ Session* QueueState::Admit(const Stamp& stamp, bool* repeated) {
 // ---- Sessions -----------------------------------------------------------------------------------
 
 void QueueState::On(const AttachSession& command) {
-  Session* session = sessions_.Find(command.session);
+  SessionState* session = sessions_.Find(command.session);
   if (session != nullptr && command.epoch <= session->epoch) {
     Report(SessionEventKind::kFenced, command.session, session->epoch, SessionNumber());
     return;
@@ -89,7 +89,7 @@ void QueueState::Redeliver(Consumer& consumer, const base::IntervalSet& held) {
 }
 
 void QueueState::On(const DetachSession& command) {
-  const Session* session = sessions_.Find(command.session);
+  const SessionState* session = sessions_.Find(command.session);
   if (session == nullptr) {
     Report(SessionEventKind::kUnknown, command.session, command.epoch, SessionNumber());
   } else if (command.epoch < session->epoch) {
@@ -117,7 +117,7 @@ uint64_t QueueState::EndSession(SessionId id, SessionEventKind kind, ReturnKind 
     ReturnAll(consumer, KindFor(consumer, how));
     consumers_.Remove(each);
   }
-  const Session& session = *sessions_.Find(id);
+  const SessionState& session = *sessions_.Find(id);
   Report(kind, id, session.epoch, session.last);
   consumers_.SetTrusted(id, true);
   sessions_.Close(id);
@@ -126,14 +126,14 @@ uint64_t QueueState::EndSession(SessionId id, SessionEventKind kind, ReturnKind 
 }
 
 void QueueState::On(const SuspectSession& command) {
-  const Session* session = sessions_.Find(command.session);
+  const SessionState* session = sessions_.Find(command.session);
   if (session == nullptr || session->IsSuspected()) return;
   sessions_.Suspect(command.session, now_);
   consumers_.SetTrusted(command.session, false);
 }
 
 void QueueState::On(const TrustSession& command) {
-  const Session* session = sessions_.Find(command.session);
+  const SessionState* session = sessions_.Find(command.session);
   if (session == nullptr || !session->IsSuspected()) return;
   sessions_.Trust(command.session);
   consumers_.SetTrusted(command.session, true);
@@ -142,7 +142,7 @@ void QueueState::On(const TrustSession& command) {
 // ---- Consumers ----------------------------------------------------------------------------------
 
 void QueueState::On(const AttachConsumer& command) {
-  const Session* session = Admit(command.stamp);
+  const SessionState* session = Admit(command.stamp);
   if (session == nullptr) return;
   const ConsumerId id{command.stamp.session, command.consumer};
   if (command.consumer.IsNone() || consumers_.Find(id) != nullptr) {

@@ -4,7 +4,7 @@
 
 namespace warren::queue {
 
-Session* Sessions::Find(SessionId id) {
+SessionState* Sessions::Find(SessionId id) {
   const auto at = all_.find(id);
   return at == all_.end() ? nullptr : &at->second;
 }
@@ -15,14 +15,14 @@ void Sessions::Close(SessionId id) {
 }
 
 void Sessions::Suspect(SessionId id, Time now) {
-  Session* session = Find(id);
+  SessionState* session = Find(id);
   if (session == nullptr || session->IsSuspected()) return;
   session->suspected_since = now;
   suspected_.emplace(now, id);
 }
 
 void Sessions::Trust(SessionId id) {
-  Session* session = Find(id);
+  SessionState* session = Find(id);
   if (session == nullptr || !session->IsSuspected()) return;
   suspected_.erase({session->suspected_since, id});
   session->suspected_since = Time();
@@ -43,7 +43,7 @@ std::vector<SessionId> Sessions::SuspectedUntil(Time before) const {
   return ids;
 }
 
-void Sessions::Restore(SessionId id, Session session) {
+void Sessions::Restore(SessionId id, SessionState session) {
   if (session.IsSuspected()) suspected_.emplace(session.suspected_since, id);
   all_.emplace(id, std::move(session));
 }

@@ -15,7 +15,7 @@
 
 namespace warren::queue {
 
-struct Session {
+struct SessionState {
   SessionEpoch epoch;
   SessionNumber last;    // The last applied command.
   Time suspected_since;  // 0 if the session is not suspected.
@@ -23,13 +23,13 @@ struct Session {
   absl::btree_map<SessionNumber, std::vector<RefusedMessage>> refusals;
 
   bool IsSuspected() const { return suspected_since != Time(); }
-  friend bool operator==(const Session&, const Session&) = default;
+  friend bool operator==(const SessionState&, const SessionState&) = default;
 };
 
 class Sessions {
  public:
-  Session* Find(SessionId id);
-  Session& Open(SessionId id) { return all_[id]; }
+  SessionState* Find(SessionId id);
+  SessionState& Open(SessionId id) { return all_[id]; }
   void Close(SessionId id);
   void Suspect(SessionId id, Time now);
   void Trust(SessionId id);
@@ -40,12 +40,12 @@ class Sessions {
   // Returns the sessions suspected at `before` or earlier, ascending.
   std::vector<SessionId> SuspectedUntil(Time before) const;
 
-  const std::map<SessionId, Session>& all() const { return all_; }
-  void Restore(SessionId id, Session session);
+  const std::map<SessionId, SessionState>& all() const { return all_; }
+  void Restore(SessionId id, SessionState session);
   size_t MemoryBytes() const;
 
  private:
-  std::map<SessionId, Session> all_;
+  std::map<SessionId, SessionState> all_;
   absl::btree_set<std::pair<Time, SessionId>> suspected_;
 };
 

@@ -67,7 +67,7 @@ TEST(SessionsTest, ClosedSessionIsNotSuspected) {
 
 TEST(SessionsTest, RestoredSessionIsStillSuspected) {
   Sessions sessions;
-  Session session;
+  SessionState session;
   session.suspected_since = Time(10);
   sessions.Restore(SessionId(1), session);
   EXPECT_EQ(sessions.FirstSuspected(), Time(10));

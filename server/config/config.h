@@ -195,7 +195,7 @@ enum class LogFormat : uint8_t { kText, kJson };
 
 // The lowest level that is written; kNone writes nothing.
 enum class LevelMin : uint8_t { kDebug, kInfo, kWarning, kError, kNone };
-constexpr bool Passes(base::LogLevel level, LevelMin min) {
+constexpr bool IsAtLeast(base::LogLevel level, LevelMin min) {
   return static_cast<uint8_t>(level) >= static_cast<uint8_t>(min);
 }
 

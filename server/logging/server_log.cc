@@ -99,9 +99,9 @@ void ServerLog::WriteTo(const Output& output, const base::LogRecord& record) {
 
 void ServerLog::Write(const base::LogRecord& record) {
   const absl::ReaderMutexLock lock(&mutex_);
-  if (!Passes(record.level, outputs_->areas[LogAreaOf(record.event)])) return;
+  if (!IsAtLeast(record.level, outputs_->areas[LogAreaOf(record.event)])) return;
   for (const Output& output : outputs_->all) {
-    if (output.sink == nullptr || !Passes(record.level, output.settings.level)) continue;
+    if (output.sink == nullptr || !IsAtLeast(record.level, output.settings.level)) continue;
     if (output.writer->pending() >= kWaitingLinesMax) {
       ++output.dropped;
       continue;
@@ -116,7 +116,7 @@ void ServerLog::Write(const base::LogRecord& record) {
     WriteTo(output, record);
   }
   const LogOutput& exchange = outputs_->exchange;
-  if (exchange.enabled && Passes(record.level, exchange.level)) {
+  if (exchange.enabled && IsAtLeast(record.level, exchange.level)) {
     lines_.Add(LineOf(record, exchange.format));
   }
 }

@@ -99,8 +99,8 @@ class RunningServer final : public Server {
   void Register(Registration::Role role);
   void WaitForCatalog();
   absl::Status OpenWaitingAdmin(std::function<absl::Status()> create_cluster);
-  FormationPlatform Forming() const;
-  void ExplainStartBy(std::function<std::string()> explain);
+  FormationPlatform MakeFormationPlatform() const;
+  void SetWhyNotStarted(std::function<std::string()> explain);
   std::string WhyStarting() const;
   void SetSplit(const std::string& why);
   // server_metrics.cc

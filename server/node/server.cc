@@ -158,7 +158,8 @@ absl::Status RunningServer::OpenBroker() {
   }
   replication::NodeConfig node_config = NodeConfigOf(config_);
   PlantBug(platform_.planted_bug, &broker_config, &node_config);
-  WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed, CompleteReset(config_, Forming()));
+  WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed,
+                          CompleteReset(config_, MakeFormationPlatform()));
   if (formed.has_value()) node_config.node = formed->node;
   if (config_.cluster.IsEnabled()) {
     if (!formed.has_value()) {
@@ -206,9 +207,10 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
   peers_saver_ = std::make_unique<PeersSaver>(config_.node.data_dir, platform_.log);
   Register(Registration::Role::kMember);
   WARREN_ASSIGN_OR_RETURN(auto recovery, LoadRecoveryFiles(config_.node.data_dir, formed.node));
-  seed_watch_ = std::make_unique<SeedWatch>(&config_, Forming(), formed, std::move(recovery));
+  seed_watch_ =
+      std::make_unique<SeedWatch>(&config_, MakeFormationPlatform(), formed, std::move(recovery));
   seed_watch_->Start();
-  ExplainStartBy([this] { return seed_watch_->WhyNotStarted(); });
+  SetWhyNotStarted([this] { return seed_watch_->WhyNotStarted(); });
   node->cluster = formed.cluster;
   node->node = formed.node;
   node->host.protocol = replication::kProtocolMin;  // Until the catalog tells.

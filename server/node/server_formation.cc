@@ -17,8 +17,8 @@ absl::StatusOr<Formation> RunningServer::FormCluster() {
   WARREN_ASSIGN_OR_RETURN(std::optional<Formation> known, LoadFormation(config_.node.data_dir));
   if (known.has_value()) return *std::move(known);
   Register(Registration::Role::kNewNode);
-  const auto node = std::make_shared<NewNode>(&config_, Forming());
-  ExplainStartBy([node] { return node->WhyWaiting(); });
+  const auto node = std::make_shared<NewNode>(&config_, MakeFormationPlatform());
+  SetWhyNotStarted([node] { return node->WhyWaiting(); });
   auto formed = node->Form(
       [this, &node] { return OpenWaitingAdmin([node] { return node->CreateWithoutMissing(); }); });
   if (!absl::IsFailedPrecondition(formed.status())) return formed;
@@ -37,7 +37,7 @@ void RunningServer::Register(Registration::Role role) {
 
 // On Kubernetes, the other nodes may be unable to resolve this node's name until `ping` succeeds.
 void RunningServer::WaitForCatalog() {
-  ExplainStartBy([this] {
+  SetWhyNotStarted([this] {
     const std::string why = seed_watch_->WhyNotStarted();
     return why.empty() ? "the node is starting, and waits for its cluster to connect to it" : why;
   });
@@ -61,14 +61,14 @@ absl::Status RunningServer::OpenWaitingAdmin(std::function<absl::Status()> creat
   return absl::OkStatus();
 }
 
-FormationPlatform RunningServer::Forming() const {
+FormationPlatform RunningServer::MakeFormationPlatform() const {
   return {.clock = platform_.clock,
           .log = platform_.log,
           .random = Random64,
           .registration = registration_.get()};
 }
 
-void RunningServer::ExplainStartBy(std::function<std::string()> explain) {
+void RunningServer::SetWhyNotStarted(std::function<std::string()> explain) {
   const std::lock_guard lock(start_mutex_);
   explain_start_ = std::move(explain);
 }

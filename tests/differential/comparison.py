@@ -14,7 +14,7 @@ VERSIONS = ("3.10", "4.2")
 THREADS = 48  # Programs at the same time. Most of them wait for a turn, or for a TTL.
 _TURNS = 5
 # A barrier can end too early on a busy machine. So a difference counts only if it remains at each of these paces.
-PACES = (Pace(), Pace(stretch=1.5, pause=0.02, patience=1), Pace(stretch=4, pause=0.1, patience=4))
+PACES = (Pace(), Pace(stretch=1.5, pause=0.02, wait_max=1), Pace(stretch=4, pause=0.1, wait_max=4))
 
 
 @contextlib.contextmanager

@@ -45,7 +45,7 @@ class _Disconnected(Exception):
 class Pace:
     stretch: float = 1  # A factor for TTLs and waits.
     pause: float = 0  # Seconds before each round of the barrier.
-    patience: float = 0.2  # Seconds for which a step waits for an expected observation.
+    wait_max: float = 0.2  # Seconds for which a step waits for an expected observation.
 
 
 class Target:
@@ -304,7 +304,7 @@ class Run:
         A round asks each queue for its counts, and then passes through each channel. Quorum queues answer before they
         have applied earlier commands. So a round begins with a command to another quorum queue, which shares their
         log. The broker is at rest if rounds bring nothing new."""
-        deadline = time.monotonic() + self._pace.patience
+        deadline = time.monotonic() + self._pace.wait_max
         self._round(with_fence=False)
         quiet = 0
         while True:
@@ -321,7 +321,7 @@ class Run:
             elif not wanted or outline(self._seen) in wanted or time.monotonic() > deadline:
                 return
             else:
-                time.sleep(self._pace.patience / 10)
+                time.sleep(self._pace.wait_max / 10)
 
     def _round(self, with_fence):
         if with_fence:

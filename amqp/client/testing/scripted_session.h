@@ -20,8 +20,8 @@ class ScriptedSession : public SessionHost {
  public:
   explicit ScriptedSession(const ConnectionOptions& options = {}) : session_(options, this) {}
 
-  Session& operator*() { return session_; }
-  Session* operator->() { return &session_; }
+  ClientSession& operator*() { return session_; }
+  ClientSession* operator->() { return &session_; }
 
   void OnOutput() override { ++outputs; }
   void OnOpen() override { opened = true; }
@@ -127,7 +127,7 @@ class ScriptedSession : public SessionHost {
   std::vector<absl::Status> closed;
 
  private:
-  Session session_;
+  ClientSession session_;
   std::string written_;
   std::string unread_;
 };

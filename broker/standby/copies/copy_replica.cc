@@ -46,7 +46,6 @@ queue::Counts CopyReplica::GetCounts() const {
 }
 
 // ---- Applying
-// -------------------------------------------------------------------------------------
 
 void CopyReplica::Apply(const raft::Entry& entry) {
   const Index index = entry.id.index;
@@ -89,7 +88,6 @@ absl::Status CopyReplica::Succeed(std::string_view state, const base::Bytes& not
 }
 
 // ---- Snapshots
-// ------------------------------------------------------------------------------------
 
 // Returns the own entries that must stay, up to imaged_at_.
 base::IntervalSet CopyReplica::DropUnneeded() {

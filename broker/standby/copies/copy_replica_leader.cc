@@ -93,7 +93,6 @@ void CopyReplica::OnMessage(NodeId from, NodeId leader, replication::SessionMess
 }
 
 // ---- Questions of operators
-// -----------------------------------------------------------------------
 
 void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& question) {
   const auto answer = [&](replication::Answer what) {
@@ -144,7 +143,6 @@ void CopyReplica::OnRead(uint64_t tag, absl::StatusOr<std::vector<raft::Entry>> 
 }
 
 // ---- Calls
-// ----------------------------------------------------------------------------------------
 
 void CopyReplica::Flush() {
   while (!proposed_ && !waiting_.empty()) {
@@ -203,7 +201,7 @@ absl::Status CopyReplica::Propose(standby::CopyCall call) {
   Index latest;
   for (auto& [round, piece] : call.pieces) {
     for (raft::Entry& entry : piece.entries) {
-      WARREN_ASSIGN_OR_RETURN(const auto outline, machine().OutlineOf(entry));
+      WARREN_ASSIGN_OR_RETURN(const auto outline, machine().ExtractOutline(entry));
       WARREN_ASSIGN_OR_RETURN(const Index contents,
                               outline.has_contents ? ProposeContents(entry, latest) : Index());
       if (outline.has_contents) latest = contents;

@@ -1,4 +1,4 @@
-// CopyPatience: how long one copy of a standby may delay the others.
+// CopyDelayLimit: how long one copy of a standby may delay the others.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +15,10 @@ namespace warren::broker {
 // `factor` is warren.cluster.timeout_factor.
 //
 // Thread safety: a plain value.
-class CopyPatience {
+class CopyDelayLimit {
  public:
   bool IsOver(absl::Duration waited, uint32_t factor) const { return waited > limit() * factor; }
-  // The same, for a wait that ends the connection. If it was too long, the patience doubles.
+  // The same, for a wait that ends the connection. If it was too long, the limit doubles.
   bool GrowIfOver(absl::Duration waited, uint32_t factor) {
     if (!IsOver(waited, factor)) return false;
     timeout_.OnTimeout();

@@ -29,11 +29,11 @@ bool IsOnlyASafeRound(const standby::Batch& batch) {
 
 }  // namespace
 
-FlowFollower::FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience,
-                           RemovalBudget* removals)
+FlowFollower::FlowFollower(const SiteContext* context, Conversation active,
+                           CopyDelayLimit* delay_limit, RemovalBudget* removals)
     : context_(*context),
       active_(std::move(active)),
-      patience_(*patience),
+      delay_limit_(*delay_limit),
       removals_(*removals),
       generation_(context->site().generation + 1 + context->random() % kGenerationStepMax) {
   cluster::Site site = context_.site();
@@ -83,7 +83,6 @@ void FlowFollower::Tick() {
 }
 
 // ---- Items
-// ----------------------------------------------------------------------------------------
 
 void FlowFollower::OnMessage(standby::Message message) {
   if (const auto* const answer = std::get_if<standby::SiteAnswer>(&message))
@@ -213,7 +212,6 @@ void FlowFollower::SendProgress() {
 }
 
 // ---- Definitions
-// ----------------------------------------------------------------------------------
 
 void FlowFollower::FollowDefinitions() {
   if (SetOwnQueuesAside()) return;
@@ -295,7 +293,6 @@ void FlowFollower::Drop(GroupId source, Target& target) {
 }
 
 // ---- Copies
-// ---------------------------------------------------------------------------------------
 
 void FlowFollower::Store(GroupId source, Target& target) {
   if (has_failed_ || target.is_busy || target.group.IsNone() ||
@@ -323,7 +320,7 @@ void FlowFollower::Store(GroupId source, Target& target) {
   target.is_busy = true;
   target.called_at = context_.shard->Now();
   target.needs_release = false;
-  context_.Call(*copy, call, patience_.StoreTimeout(),
+  context_.Call(*copy, call, delay_limit_.StoreTimeout(),
                 lifetime_.Guard([this, source, group = target.group](const auto& answer) {
                   OnStored(source, group, answer);
                 }));
@@ -361,7 +358,6 @@ void FlowFollower::Finish(const Unstored& unstored) {
 }
 
 // ---- Cuts
-// -----------------------------------------------------------------------------------------
 
 void FlowFollower::Record() {
   std::optional<standby::Cut> cut = receiver_->cut();

@@ -40,7 +40,7 @@ namespace warren::broker {
 // Thread safety: the catalog's shard only.
 class FlowFollower {
  public:
-  FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience,
+  FlowFollower(const SiteContext* context, Conversation active, CopyDelayLimit* delay_limit,
                RemovalBudget* removals);
 
   void OnMessage(standby::Message message);
@@ -142,7 +142,7 @@ class FlowFollower {
 
   const SiteContext& context_;
   const Conversation active_;
-  CopyPatience& patience_;
+  CopyDelayLimit& delay_limit_;
   RemovalBudget& removals_;
   const standby::Generation generation_;
   bool has_generation_ = false;

@@ -68,7 +68,7 @@ void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<standby::CopyAn
   target.is_busy = false;
   if (target.is_skipped) {
     if (!answer.ok()) return;
-    patience_.GrowIfOver(now - target.called_at, context_.shard->timeout_factor());
+    delay_limit_.GrowIfOver(now - target.called_at, context_.shard->timeout_factor());
     return Fail("a copy is available again");
   }
   if (!answer.ok()) return Skip(source, answer.status().ToString());
@@ -103,7 +103,7 @@ void FlowFollower::Skip(GroupId source, const std::string& why) {
 
 void FlowFollower::CountOpened() {
   if (--unopened_ > 0 || StopsForLowDisk()) return;
-  if (lacking_.empty()) patience_.OnAllOpened(longest_opening_);
+  if (lacking_.empty()) delay_limit_.OnAllOpened(longest_opening_);
   receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
   standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}, .full = std::move(full_)};
   for (const auto& [queue, position] : receiver_->OnConnected()) {
@@ -128,13 +128,13 @@ void FlowFollower::Watch(GroupId source, Target& target) {
       NoteLoss(source, cluster::SetAside::Cause::kNodeLost);
   } else if (!receiver_) {
     // Many copies take long too, but answer one after the other.
-    if (target.is_busy &&
-        (!is_reachable || patience_.IsOver(shard.Now() - last_opened_at_, shard.timeout_factor())))
+    if (target.is_busy && (!is_reachable || delay_limit_.IsOver(shard.Now() - last_opened_at_,
+                                                                shard.timeout_factor())))
       Skip(source, is_reachable ? "it has not answered yet" : kNodesAreDown);
   } else if (!is_reachable) {
     Fail(*copy, absl::UnavailableError(kNodesAreDown));
   } else if (target.is_busy && !HasWorkingMajority(*copy, shard) &&
-             patience_.GrowIfOver(shard.Now() - target.called_at, shard.timeout_factor())) {
+             delay_limit_.GrowIfOver(shard.Now() - target.called_at, shard.timeout_factor())) {
     Fail(*copy, absl::UnavailableError("the disks of its nodes hang"));
   } else {
     if (target.keeps_removals && !KeepsRemovals(source, *copy)) target.needs_release = true;

@@ -96,7 +96,6 @@ void FlowGateway::Tick() {
 }
 
 // ---- Definitions
-// ----------------------------------------------------------------------------------
 
 void FlowGateway::OnChanges(std::span<const cluster::Change> changes) {
   if (!definitions_.were_sent) return;
@@ -234,7 +233,6 @@ void FlowGateway::SendSourceState(bool is_whole) {
 }
 
 // ---- Pieces
-// ---------------------------------------------------------------------------------------
 
 void FlowGateway::Pump() {
   if (!definitions_.were_sent) return;

@@ -16,7 +16,7 @@ namespace {
 using cluster::SiteRole;
 
 // Commands of former clients get this long to be executed. Their outcomes reach no client anyway.
-constexpr absl::Duration kLastCommandsTake = absl::Seconds(1);
+constexpr absl::Duration kLastCommandsTimeout = absl::Seconds(1);
 
 // A cut may also name queues that were deleted since. A switchover does not need them.
 bool LacksQueues(const standby::Cut& cut, const cluster::State& state) {
@@ -62,9 +62,9 @@ void FlowGateway::AdvanceSwitchover(const Polling& poll) {
   if (site.version > work.site_version || site.role != SiteRole::kHandingOver)
     return reader_.fail("the switchover took too long, so the active site continues");
   if (poll.has_clients) work.had_clients_at = poll.began;
-  const absl::Duration patience = kLastCommandsTake * context_.shard->timeout_factor();
+  const absl::Duration timeout = kLastCommandsTimeout * context_.shard->timeout_factor();
   // Shards answer at different moments, so one quiet poll can miss work that moves between them.
-  const bool is_busy = !poll.is_quiet && poll.began - work.had_clients_at <= patience;
+  const bool is_busy = !poll.is_quiet && poll.began - work.had_clients_at <= timeout;
   if (is_busy && work.phase != Phase::kAwaitingReady) {
     work = {.site_version = work.site_version, .had_clients_at = work.had_clients_at};
   } else if (work.phase == Phase::kClosing) {

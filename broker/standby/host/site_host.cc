@@ -133,7 +133,6 @@ void SiteHost::End() {
 }
 
 // ---- Connections
-// ----------------------------------------------------------------------------------
 
 SiteLinkId SiteHost::Add(Peer peer) {
   const SiteLinkId id(++last_link_);
@@ -284,7 +283,6 @@ void SiteHost::OnAnswer(replication::NodeId from, standby::Note note) {
 }
 
 // ---- Roles
-// ----------------------------------------------------------------------------------------
 
 // Call when this site or the other one may have changed.
 void SiteHost::Review(Link& link) {
@@ -339,7 +337,7 @@ void SiteHost::Follow(Link& link) {
     return;
   if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
   link.follower = std::make_shared<FlowFollower>(&context_, ConversationOf(link.id),
-                                                 &copy_patience_, &removal_budget_);
+                                                 &copy_delay_limit_, &removal_budget_);
 }
 
 void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
@@ -432,7 +430,6 @@ void SiteHost::Tick() {
 }
 
 // ---- Status
-// ---------------------------------------------------------------------------------------
 
 uint32_t SiteHost::ProtocolOfPeer() const {
   uint32_t version = 0;

@@ -152,7 +152,7 @@ class SiteHost {
   uint32_t failures_ = 0;  // Of outgoing connections, since the last one that worked.
   base::MonotonicTime connect_at_;
   base::GrowingTimeout silence_timeout_{std::chrono::seconds(5)};
-  CopyPatience copy_patience_;
+  CopyDelayLimit copy_delay_limit_;
   RemovalBudget removal_budget_;
   std::string problem_;
   uint64_t bytes_sent_ = 0;

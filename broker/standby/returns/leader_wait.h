@@ -1,4 +1,4 @@
-// LeaderPatience: how long a request of the other site waits for the leader of a queue.
+// LeaderWait: how long a request of the other site waits for the leader of a queue.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@
 namespace warren::broker {
 
 // Thread safety: a plain value.
-class LeaderPatience {
+class LeaderWait {
  public:
   absl::Duration limit() const { return absl::FromChrono(timeout_.limit()); }
   // `used` was the limit when the question was asked. Thousands of questions can be under way at

@@ -6,12 +6,12 @@
 namespace warren::broker {
 namespace {
 
-TEST(LeaderPatienceTest, DoublesOnceForAllQuestionsOfAnAttemptUpToItsMaximum) {
-  LeaderPatience patience;
+TEST(LeaderWaitTest, DoublesOnceForAllQuestionsOfAnAttemptUpToItsMaximum) {
+  LeaderWait leader_wait;
   for (const int seconds : {10, 20, 40, 80, 160, 320, 600, 600}) {
-    const absl::Duration used = patience.limit();
+    const absl::Duration used = leader_wait.limit();
     EXPECT_EQ(used, absl::Seconds(seconds));
-    for (int question = 0; question < 1000; ++question) patience.OnTimeout(used);
+    for (int question = 0; question < 1000; ++question) leader_wait.OnTimeout(used);
   }
 }
 

@@ -114,9 +114,9 @@ void RequestServer::End() {
 }
 
 void RequestServer::Ask(const cluster::Queue& queue, replication::Question question, ReplyFn done) {
-  const absl::Duration limit = patience_.limit();
+  const absl::Duration limit = leader_wait_.limit();
   auto on_reply = [this, limit, done = std::move(done)](const replication::Reply& reply) mutable {
-    if (reply.code == absl::StatusCode::kDeadlineExceeded) patience_.OnTimeout(limit);
+    if (reply.code == absl::StatusCode::kDeadlineExceeded) leader_wait_.OnTimeout(limit);
     done(reply);
   };
   context_.shard->Ask(queue.group, queue.members, std::move(question),

@@ -38,7 +38,7 @@ class RequestServer {
 
   const SiteContext& context_;
   std::list<Publishing> publishing_;
-  LeaderPatience patience_;
+  LeaderWait leader_wait_;
   Lifetime lifetime_;
 };
 

@@ -9,7 +9,7 @@ from chaos.hosts.diagnosis.incidents import Expected, Leftover
 from chaos.hosts.trial import Verdict
 
 EVERY = 2  # Seconds between two looks.
-_PATIENCE = 30  # Seconds after its limits at which a phase ends anyway. The report then shows how late a finding was.
+_WAIT_MAX = 30  # Seconds after its limits at which a phase ends anyway. The report then shows how late a finding was.
 _HEALTHY = 45  # Seconds before the faults. The rules need the samples of 40 s.
 
 
@@ -109,12 +109,12 @@ def examine(scene, incidents, known):
 
     watch(_HEALTHY, known, lambda *_: None, lambda: False)
     advance(plays)
-    watch(max(course.expected.appears_within for course in courses) + _PATIENCE,
+    watch(max(course.expected.appears_within for course in courses) + _WAIT_MAX,
           [each for each in explained if not isinstance(each, Leftover)], Course.see_fault,
           lambda: all(course.shown == findings.INTERFACES for course in courses))
     for course in courses:
         course.end_fault()
     advance(reversed(plays))
-    watch(max(course.expected.disappears_within for course in courses) + _PATIENCE, explained, Course.see_cure,
+    watch(max(course.expected.disappears_within for course in courses) + _WAIT_MAX, explained, Course.see_cure,
           lambda: all(course.disappeared is not None for course in courses))
     return [course.verdict() for course in courses], surprises

@@ -25,7 +25,7 @@ from chaos.hosts.trial import Verdict
 
 _LIST_MS_MAX = 5000
 _SECONDS_MAX = 25 * 60
-_PATIENCE = 300  # Seconds for a procedure.
+_WAIT_MAX = 300  # Seconds for a procedure.
 _MANY_QUEUES = 1000
 _SUMS_AGE = 6  # Seconds that the sums of the overview may be old with more queues; see docs/http-api.md.
 _COUNTS_AGE = 10  # Seconds until lists must show the last acknowledgement, also at the standby.
@@ -41,7 +41,7 @@ class Run:
         self.batches, self.crowd = Batches(pair, self.vhosts, self.ledger), Crowd(pair, self.vhosts, self.ledger)
         self.listings, self.has_balances, self.begun = [], False, time.monotonic()
         self.pages, self.is_drained, self.doubled = None, False, []
-        pair.active.patience = pair.standby.patience = _PATIENCE
+        pair.active.wait_max = pair.standby.wait_max = _WAIT_MAX
 
     def announce(self, what):
         print(f"production-size: {time.monotonic() - self.begun:4.0f} s: {what}", file=sys.stderr)
@@ -53,7 +53,7 @@ class Run:
             yield
 
     async def until(self, holds, what):
-        await await_that(holds, what, _PATIENCE, every=0.1)
+        await await_that(holds, what, _WAIT_MAX, every=0.1)
 
     async def get(self, path):
         answer = await asyncio.to_thread(self.pair.active[0].api, "GET", path)

@@ -40,13 +40,13 @@ class Orders:
             yield
             ended = time.time()
             await await_that(lambda: self.ledger.last_confirms.get(publisher.name, (0,))[0] > ended,
-                             "an order is confirmed", site.patience)
+                             "an order is confirmed", site.wait_max)
             publisher.stops = True
             await tasks[0]
             tasks.append(asyncio.create_task(consumer.run()))
             await await_that(lambda: {"name": _QUEUE, "messages": 0} in (
                 site[0].ctl("list_queues", "-p", self._vhost.name, "name", "messages") or ()),
-                "the orders are received", site.patience, every=1)
+                "the orders are received", site.wait_max, every=1)
         finally:
             await clients.cancel(tasks)
         await site.ctl("delete_queue", "-p", self._vhost.name, _QUEUE)

@@ -30,7 +30,7 @@ QUOTAS = {"max-stored-bytes": 192 * MIB, "max-memory-bytes": 96 * MIB, "max-defi
 FRAME_MAX = 131072
 PROCESSES = multiprocessing.get_context("fork")
 
-_PATIENCE = 3  # Seconds after which an attack leaves a request to the node, and goes on.
+_WAIT_MAX = 3  # Seconds after which an attack leaves a request to the node, and goes on.
 _HELD_MAX = 100  # Open connections of each Tenant.
 _LOGIN = f"\0{USER}\0{PASSWORD}"
 _BASIC = base64.b64encode(f"{USER}:{PASSWORD}".encode())
@@ -48,7 +48,7 @@ class Peer:
         rest, poll = memoryview(self.wrap(b"".join(parts))), select.poll()
         poll.register(self.socket, select.POLLOUT | select.POLLIN * reads)
         while rest:
-            ready = poll.poll(1000 * _PATIENCE)
+            ready = poll.poll(1000 * _WAIT_MAX)
             if not ready:
                 raise TimeoutError("the node does not read")
             if ready[0][1] & select.POLLIN:
@@ -110,7 +110,7 @@ class Tenant:
         return f"{os.getpid()}-{next(_NUMBERS)}"
 
     def connect(self, port):
-        connection = socket.create_connection((self._address, port), _PATIENCE, (self._source, 0))
+        connection = socket.create_connection((self._address, port), _WAIT_MAX, (self._source, 0))
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
         return connection
 

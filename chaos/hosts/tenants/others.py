@@ -13,7 +13,7 @@ VHOST = "%2F"
 USER, PASSWORD = "quiet", "quiet-password"
 QUEUES = ("quiet-0", "quiet-1", "quiet-2")
 _RATE = 200  # Messages per second, in all queues together.
-_PATIENCE = 30  # Seconds.
+_WAIT_MAX = 30  # Seconds.
 
 
 class Waits:
@@ -32,7 +32,7 @@ class Waits:
 
 
 async def _connect(node):
-    return await Channel.connect(node.server.address, USER, PASSWORD, heartbeat=_PATIENCE, timeout=_PATIENCE)
+    return await Channel.connect(node.server.address, USER, PASSWORD, heartbeat=_WAIT_MAX, timeout=_WAIT_MAX)
 
 
 class QuietTenant(Waits):
@@ -107,10 +107,10 @@ class QuietTenant(Waits):
             publisher.write(publish + wire.content_frames(1, {"delivery-mode": 2}, body, 4096))
             due += len(QUEUES) / _RATE
             await asyncio.sleep(due - time.monotonic())
-        while (unconfirmed or self._undelivered) and time.monotonic() < due + _PATIENCE:
+        while (unconfirmed or self._undelivered) and time.monotonic() < due + _WAIT_MAX:
             await asyncio.sleep(0.05)
         if unconfirmed:
-            raise Lost(f"{len(unconfirmed)} messages were not confirmed within {_PATIENCE} s")
+            raise Lost(f"{len(unconfirmed)} messages were not confirmed within {_WAIT_MAX} s")
 
 
 class Administrator(Waits):

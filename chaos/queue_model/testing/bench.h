@@ -27,7 +27,7 @@ class Bench {
   }
 
   queue::Stamp Next(uint64_t session = 1) const {
-    const Session& known = model.sessions().all().at(SessionId(session));
+    const ModelSession& known = model.sessions().all().at(SessionId(session));
     return {.session = SessionId(session),
             .epoch = known.epoch,
             .number = known.last + 1,

@@ -126,7 +126,7 @@ std::string IncomingStream::ProcessOfOpener() const {
 
 void IncomingStream::LogRefusal(const Refusal& refusal, const Hello* hello) {
   const std::string key = absl::StrCat(hello != nullptr ? hello->from.name : "", " ", refusal.text);
-  if (!context_.refusals->Passes(key, context_.clock->Now())) return;
+  if (!context_.refusals->ShouldLog(key, context_.clock->Now())) return;
   const base::Logger log =
       context_.log.With({{"peer", hello != nullptr ? hello->from.name : "unknown"},
                          {"stream", hello != nullptr ? Name(hello->stream) : ""},
@@ -172,7 +172,7 @@ void IncomingStream::LogRefusalByPeer(std::string_view bytes) {
   const auto refusal = DecodeRefusal(bytes);
   const absl::Status reason = refusal.ok() ? ToStatus(*refusal) : refusal.status();
   const std::string key = absl::StrCat("by ", hello_.from.name, " ", reason.message());
-  if (!context_.refusals->Passes(key, context_.clock->Now())) return;
+  if (!context_.refusals->ShouldLog(key, context_.clock->Now())) return;
   context_.log.Warning(
       "peer.refused_by_peer",
       {{"peer", hello_.from.name}, {"stream", Name(hello_.stream)}, {"reason", reason}});

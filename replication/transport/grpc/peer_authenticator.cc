@@ -96,7 +96,7 @@ PeerAuthenticator::Period* PeerAuthenticator::PeriodOf(std::string_view challeng
 
 void PeerAuthenticator::LogRefusal(std::string_view client) {
   const std::string_view host = client.substr(0, client.rfind(':'));
-  if (!refusals_.Passes(std::string(host), clock_->Now())) return;
+  if (!refusals_.ShouldLog(std::string(host), clock_->Now())) return;
   log_.Warning("peer.refused",
                {{"address", client},
                 {"reason", "the caller did not prove that it knows this cluster's secret"}});

@@ -274,7 +274,7 @@ void PeerConnectionGate::Settle(const Caller& caller, Verdict verdict) {
 
 void PeerConnectionGate::TurnAway(const Caller& caller, Verdict protocol) {
   const bool wants_tls = protocol == Verdict::kPlaintext;
-  if (repeats_.Passes(HostOfCaller(caller.address), options_.clock->Now())) {
+  if (repeats_.ShouldLog(HostOfCaller(caller.address), options_.clock->Now())) {
     options_.log.Warning(
         "peer.refused",
         {{"address", caller.address},

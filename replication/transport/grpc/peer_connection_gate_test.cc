@@ -197,10 +197,10 @@ TEST(FrontDoorAddressTest, InvalidAddressIsAnError) {
 TEST(RepeatedLogFilterTest, EachKeyPassesOncePerMinute) {
   RepeatedLogFilter guard;
   base::MonotonicTime now;
-  EXPECT_TRUE(guard.Passes("one", now));
-  EXPECT_FALSE(guard.Passes("one", now + absl::Seconds(59)));
-  EXPECT_TRUE(guard.Passes("two", now + absl::Seconds(59)));
-  EXPECT_TRUE(guard.Passes("one", now + absl::Seconds(60)));
+  EXPECT_TRUE(guard.ShouldLog("one", now));
+  EXPECT_FALSE(guard.ShouldLog("one", now + absl::Seconds(59)));
+  EXPECT_TRUE(guard.ShouldLog("two", now + absl::Seconds(59)));
+  EXPECT_TRUE(guard.ShouldLog("one", now + absl::Seconds(60)));
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace warren::replication {
 class RepeatedLogFilter {
  public:
   // Returns false if it has returned true for this key within the last minute.
-  bool Passes(const std::string& key, base::MonotonicTime now) {
+  bool ShouldLog(const std::string& key, base::MonotonicTime now) {
     const auto it = passed_at_.find(key);
     if (it != passed_at_.end() && now - it->second < kInterval) return false;
     if (passed_at_.size() >= kKeysMax) passed_at_.clear();

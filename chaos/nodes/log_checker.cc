@@ -1,10 +1,10 @@
-#include "chaos/nodes/log_ear.h"
+#include "chaos/nodes/log_checker.h"
 
 #include "fmt/format.h"
 
 namespace warren::node_sim {
 
-void LogEar::Write(const base::LogRecord& record) {
+void LogChecker::Write(const base::LogRecord& record) {
   timeline_->Trace([&] {
     return fmt::format("n{} {} {}", node_.value(), base::NameOf(record.level), record.text);
   });

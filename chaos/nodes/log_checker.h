@@ -1,4 +1,4 @@
-// LogEar: checks a node's log for errors.
+// LogChecker: checks a node's log for errors.
 #pragma once
 
 #include <functional>
@@ -10,10 +10,10 @@
 namespace warren::node_sim {
 
 // An event with level ERROR is a violation, unless an injected fault explains it.
-class LogEar final : public base::LogSink {
+class LogChecker final : public base::LogSink {
  public:
   using ExplainsFn = std::function<bool(std::string_view event)>;
-  LogEar(NodeId node, Timeline* timeline, ExplainsFn explains)
+  LogChecker(NodeId node, Timeline* timeline, ExplainsFn explains)
       : node_(node), timeline_(timeline), explains_(std::move(explains)) {}
 
   void Write(const base::LogRecord& record) override;
