@@ -12,6 +12,7 @@
 
 #include "base/status_macros.h"
 #include "base/threads/awaited.h"
+#include "replication/host/shard/create_unless_led.h"
 #include "replication/log/disk/posix_file_system.h"
 
 namespace warren::replication {
@@ -338,11 +339,13 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
 
   base::Awaited<absl::Status> result;
   Post(ShardOfGroup(group), [&, done = result.Callback()](Shard& shard) {
-    shard.CreateOnAll(std::move(spec), options.timeout, [&, done](absl::Status created) {
+    auto configure = [&, done](absl::Status created) {
       if (!created.ok()) return done(std::move(created));
       shard.Ask(group, members, queue::Configure{.config = config}, options.timeout,
                 [done](const Reply& reply) { done(absl::Status(reply.code, reply.text)); });
-    });
+    };
+    if (options.is_new) return shard.CreateOnAll(std::move(spec), options.timeout, configure);
+    CreateUnlessLed(&shard, std::move(spec), Reachability(), options.timeout, configure);
   });
   return result.Wait();
 }

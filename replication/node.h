@@ -70,6 +70,9 @@ struct DeclareOptions {
   // when that node stops. Its group id cannot be used again.
   Durability durability = Durability::kOnDisk;
   absl::Duration timeout = absl::Seconds(10);
+  // The caller knows that the number has never been used. A majority of the members then suffices;
+  // otherwise all nodes must answer. See CreateUnlessLed().
+  bool is_new = false;
 };
 
 struct NodePlatform {

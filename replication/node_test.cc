@@ -236,6 +236,38 @@ TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
   EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(100u));
 }
 
+// Node 3 has never had the queue, so only node 2 knows that it exists.
+TEST(NodeTest, WipedNodeDoesNotDeclareAnEmptyQueueInPlaceOfItsOwn) {
+  TestCluster cluster(3);
+  cluster.Stop(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  cluster.Stop(1);
+  cluster.Stop(2);
+  cluster.Wipe(1);
+  cluster.Start(1);
+  cluster.Start(3);
+  EXPECT_THAT(
+      cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.timeout = absl::Seconds(2)}),
+      StatusIs(absl::StatusCode::kDeadlineExceeded, ::testing::HasSubstr("node 2 has not said")));
+  EXPECT_TRUE(cluster[1].ListGroups().empty());
+}
+
+// Its sessions get the same ids as before.
+TEST(NodeTest, WipedNodeLosesNoMessageThatItPublishes) {
+  TestCluster cluster(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  cluster.Stop(1);
+  cluster.Wipe(1);
+  cluster.Start(1);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
+  EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(200u));
+}
+
 // An amnesiac would need the answer of node 5 before it could vote.
 TEST(NodeTest, RunningNodeThatMissesTheCreationOfAGroupVotes) {
   TestCluster cluster(5);
@@ -278,9 +310,11 @@ TEST(NodeTest, OperatorEndsADeadlockOfAmnesiacs) {
   for (const uint64_t node : {1u, 2u, 3u}) cluster.Stop(node);
   for (const uint64_t node : {2u, 3u}) cluster.LoseLog(node);
   for (const uint64_t node : {1u, 2u, 3u}) cluster.Start(node);
-  EXPECT_THAT(
-      cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.timeout = absl::Seconds(3)}),
-      StatusIs(absl::StatusCode::kDeadlineExceeded));
+  for (const uint64_t node : {2u, 3u}) {  // Each creates its own amnesiac.
+    EXPECT_THAT(cluster[node].DeclareQueue(GroupId(kGroup), cluster.All(), {},
+                                           {.timeout = absl::Seconds(3)}),
+                StatusIs(absl::StatusCode::kDeadlineExceeded));
+  }
   EXPECT_FALSE(resume_voting(1));
   ASSERT_TRUE(TestCluster::Await([&] { return resume_voting(2); })) << cluster.Describe(kGroup);
   EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);

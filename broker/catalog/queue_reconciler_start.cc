@@ -134,8 +134,7 @@ void QueueReconciler::CollectGroups() {
         Found& each = found.emplace_back();
         each.group = group.group();
         each.is_empty = group.Members().empty();
-        // The first entry of a log is written when the group is created, all others by leaders.
-        each.was_led = group.core() == nullptr || group.core()->last().index > raft::Index(1);
+        each.was_led = group.WasLed();
         each.config_version = group.request_version();
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr && !IsCopy(type->kind)) each.config = type->config(*group.machine());

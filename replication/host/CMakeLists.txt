@@ -22,6 +22,7 @@ warren_library(
     group/group_stalled.cc
     group/group_time.cc
     group/group_upkeep.cc
+    shard/create_unless_led.cc
     shard/relay.cc
     group/request_gate.cc
     group/result_table.cc

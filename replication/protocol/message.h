@@ -70,7 +70,9 @@ struct MachineCall {
 struct GetMembers {
   bool voters_only = false;  // Requires kProtocolMirroredQueues.
   // The receiver answers for itself, without members: OK if it has a replica, otherwise NOT_FOUND.
-  // Requires kProtocolMirroredQueues.
+  // Empty GroupMembers qualify the answer. With OK: the replica has never had a leader. With
+  // NOT_FOUND: the node may have lost it; if they are `settled`, the group was deleted. Requires
+  // kProtocolMirroredQueues.
   bool is_probe = false;
   friend bool operator==(const GetMembers&, const GetMembers&) = default;
 };

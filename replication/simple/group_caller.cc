@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/coding.h"
+#include "replication/host/shard/create_unless_led.h"
 #include "replication/host/shard/later_nodes.h"
 
 namespace warren::replication {
@@ -59,7 +60,7 @@ void GroupCaller::Post(absl::Duration timeout, Task task, GroupClient::ResultFn 
   });
 }
 
-void GroupCaller::Create(GroupKind kind, Job job) {
+void GroupCaller::Create(GroupKind kind, CreateOptions options, Job job) {
   GroupSpec spec;
   spec.group = group_;
   spec.kind = kind;
@@ -72,6 +73,7 @@ void GroupCaller::Create(GroupKind kind, Job job) {
                           "a group needs a number from 1 to 2^63 - 2, the kind of a SimpleMachine, "
                           "and 1 to 64 members whose ids are not 0"));
   }
+  is_new_ = options.is_new;
   const Group* const replica = job.shard->Find(group_);
   if (replica != nullptr && replica->machine() != nullptr && replica->kind() == kind) {
     return AskLeader(spec, kFirstCreateTimeout, std::move(job));
@@ -92,7 +94,8 @@ void GroupCaller::CreateMembers(const GroupSpec& spec, absl::Duration attempt_ti
     if (Group* const replica = rest.shard->Find(group_)) replica->StandForElection();
     AskLeader(spec, attempt_timeout, std::move(rest));
   };
-  shard.CreateOnAll(spec, limit, std::move(created));
+  if (is_new_) return shard.CreateOnAll(spec, limit, std::move(created));
+  CreateUnlessLed(&shard, spec, node_->Reachability(), limit, std::move(created));
 }
 
 void GroupCaller::AskLeader(const GroupSpec& spec, absl::Duration attempt_timeout, Job job) {
@@ -104,8 +107,7 @@ void GroupCaller::AskLeader(const GroupSpec& spec, absl::Duration attempt_timeou
   });
   turn.until = std::min(turn.until, turn.shard->Now() + attempt_timeout);
   Call({.type = SimpleCall::Type::kEstablish, .subject = static_cast<uint64_t>(spec.kind)},
-       std::move(turn),
-       ", or a member has not stored the group yet; start all members and try again");
+       std::move(turn), ", or a node has not answered; start all nodes and try again");
 }
 
 // Counts the job as pending until it is done. If that exceeds a limit, ends it and returns false.

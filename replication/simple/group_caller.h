@@ -34,7 +34,7 @@ class GroupCaller : public std::enable_shared_from_this<GroupCaller> {
 
   void Post(absl::Duration timeout, Task task, GroupClient::ResultFn done);
 
-  void Create(GroupKind kind, Job job);
+  void Create(GroupKind kind, CreateOptions options, Job job);
   void Propose(std::string command, Job job);
   void Read(const std::string& query, Job job);
   // `timeout_hint` is added to the message of DEADLINE_EXCEEDED.
@@ -58,6 +58,7 @@ class GroupCaller : public std::enable_shared_from_this<GroupCaller> {
   const uint64_t id_;  // Random: a node that has lost its disk counts its starts from 1 again.
 
   NodeId leader_;              // The node that has answered last.
+  bool is_new_ = false;        // Of the latest Create().
   uint64_t registration_ = 0;  // See ClientTable. 0: none.
   uint64_t last_number_ = 0;
   std::set<uint64_t> pending_numbers_;

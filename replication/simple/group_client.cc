@@ -50,9 +50,9 @@ GroupClient GroupClient::WithTimeout(absl::Duration timeout) const {
   return copy;
 }
 
-absl::Status GroupClient::Create(GroupKind kind) const {
-  return RunAndBlock(*caller_, timeout_, [kind](GroupCaller& caller, CallerJob job) {
-    caller.Create(kind, std::move(job));
+absl::Status GroupClient::Create(GroupKind kind, CreateOptions options) const {
+  return RunAndBlock(*caller_, timeout_, [kind, options](GroupCaller& caller, CallerJob job) {
+    caller.Create(kind, options, std::move(job));
   });
 }
 

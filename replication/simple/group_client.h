@@ -26,6 +26,11 @@ struct GroupClientOptions {
   size_t pending_bytes_max = size_t{4} << 20;
 };
 
+struct CreateOptions {
+  // The caller knows that the number has never been used, so only the members must answer.
+  bool is_new = false;
+};
+
 // Finds the group's leader, and repeats each call until it is answered or its time is over. The
 // node need not be a member. Keep one client for each group and process: the group remembers only
 // the 1024 clients that have proposed last, and the next command of another one returns UNKNOWN.
@@ -51,10 +56,10 @@ class GroupClient {
 
   // Creates the group unless it exists. Any nodes may call it, also at the same time, but always
   // with the same members. OK means that all of them have stored the group and can vote, so that
-  // any minority may fail. While one has never been reached, a majority can already use the group.
-  // Returns UNIMPLEMENTED if a member has not registered `kind`, and FAILED_PRECONDITION if the
-  // group was deleted or has another kind.
-  absl::Status Create(GroupKind kind) const;
+  // any minority may fail. A new group needs an answer from all nodes, unless `is_new`. So set all
+  // peers first. Returns UNIMPLEMENTED if a member has not registered `kind`, and
+  // FAILED_PRECONDITION if the group was deleted or has another kind.
+  absl::Status Create(GroupKind kind, CreateOptions options = {}) const;
   // Deletes the group on all members. Returns OK if it was already deleted.
   absl::Status Delete() const;
 

@@ -245,8 +245,82 @@ TEST_F(GroupClientTest, FormerSoleMemberCannotCreateTheGroupAgain) {
   ASSERT_THAT(On(1).DeleteReplica(), IsOk());
   cluster_->Stop(1);
   cluster_->Start(1);
-  EXPECT_THAT(On(1).Create(kCounterKind), StatusIs(Code::kFailedPrecondition));
+  EXPECT_THAT(On(1).Create(kCounterKind), IsOk());  // It exists.
   EXPECT_THAT(On(1).Read(""), IsOkAndHolds("1"));
+}
+
+// Nodes 1 and 3 elected a leader without the commands that only nodes 1 and 2 had stored.
+TEST_F(GroupClientTest, WipedMemberDoesNotHelpToLoseAcknowledgedCommands) {
+  StartGroup(3, 3);
+  cluster_->Stop(3);
+  Count(1, 5);
+  cluster_->Stop(1);
+  cluster_->Stop(2);
+  cluster_->Wipe(1);
+  cluster_->Start(1);
+  cluster_->Start(3);
+  EXPECT_THAT(On(1).WithTimeout(absl::Seconds(3)).Create(kCounterKind),
+              StatusIs(Code::kDeadlineExceeded));
+  cluster_->Start(2);
+  ASSERT_THAT(On(1).Create(kCounterKind), IsOk());
+  EXPECT_THAT(On(1).Propose(""), IsOkAndHolds("6"));
+}
+
+// Node 2 answered like a node that has never had the group.
+TEST_F(GroupClientTest, WipedMemberAsksAllNodesIfAnotherOneHasLeft) {
+  StartGroup(3, 2);
+  ASSERT_THAT(On(1).AddMember(NodeId(3)), IsOk());
+  ASSERT_THAT(On(1).RemoveMember(NodeId(2)), IsOk());
+  ASSERT_THAT(On(2).DeleteReplica(), IsOk());
+  cluster_->Stop(1);
+  cluster_->Stop(3);
+  cluster_->Wipe(1);
+  cluster_->Start(1);
+  EXPECT_THAT(On(1).WithTimeout(absl::Seconds(2)).Create(kCounterKind),
+              StatusIs(Code::kDeadlineExceeded));
+  EXPECT_TRUE((*cluster_)[1].ListGroups().empty());
+}
+
+TEST_F(GroupClientTest, GroupIsFoundAfterAllItsFirstMembersWereWiped) {
+  StartGroup(3, 2);
+  Count(1, 5);
+  ASSERT_THAT(On(1).AddMember(NodeId(3)), IsOk());
+  for (const uint64_t node : {1u, 2u}) ASSERT_THAT(On(3).RemoveMember(NodeId(node)), IsOk());
+  for (const uint64_t node : {1u, 2u, 3u}) cluster_->Stop(node);
+  for (const uint64_t node : {1u, 2u}) cluster_->Wipe(node);
+  for (const uint64_t node : {1u, 2u, 3u}) cluster_->Start(node);
+  ASSERT_THAT(On(1).Create(kCounterKind), IsOk());
+  EXPECT_THAT(On(1).Read(""), IsOkAndHolds("5"));
+}
+
+TEST_F(GroupClientTest, WipedNodeDoesNotReviveADeletedGroup) {
+  StartGroup(2, 1);
+  ASSERT_THAT(On(1).AddMember(NodeId(2)), IsOk());
+  ASSERT_THAT(On(1).Delete(), IsOk());
+  ASSERT_TRUE(TestCluster::Await([&] { return (*cluster_)[2].ListGroups().empty(); }));
+  cluster_->Stop(1);
+  cluster_->Wipe(1);
+  cluster_->Start(1);
+  EXPECT_THAT(On(1).Create(kCounterKind),
+              StatusIs(Code::kFailedPrecondition, HasSubstr("deleted")));
+}
+
+TEST_F(GroupClientTest, GroupThatIsKnownToBeNewNeedsOnlyItsMembers) {
+  StartNodes(3, 2);
+  cluster_->Stop(3);
+  EXPECT_THAT(On(1).WithTimeout(kBriefly).Create(kCounterKind), StatusIs(Code::kDeadlineExceeded));
+  EXPECT_THAT(On(1).Create(kCounterKind, {.is_new = true}), IsOk());
+}
+
+TEST_F(GroupClientTest, WipedFirstMemberFindsTheGroupThatHasGrown) {
+  StartGroup(3, 1);
+  Count(1, 5);
+  for (const uint64_t node : {2u, 3u}) ASSERT_THAT(On(1).AddMember(NodeId(node)), IsOk());
+  cluster_->Stop(1);
+  cluster_->Wipe(1);
+  cluster_->Start(1);
+  ASSERT_THAT(On(1).Create(kCounterKind), IsOk());
+  EXPECT_THAT(On(1).Propose(""), IsOkAndHolds("6"));
 }
 
 TEST_F(GroupClientTest, DeletedGroupStaysDeleted) {

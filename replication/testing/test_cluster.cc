@@ -106,7 +106,9 @@ absl::Status TestCluster::Declare(uint64_t group, const queue::QueueConfig& conf
   if (members.empty()) members = All();
   for (const auto& node : nodes_) {
     if (node == nullptr) continue;
-    return node->DeclareQueue(GroupId(group), members, config, {.durability = durability});
+    const bool is_new = declared_.insert(group).second;
+    return node->DeclareQueue(GroupId(group), members, config,
+                              {.durability = durability, .is_new = is_new});
   }
   return absl::UnavailableError("no node runs");
 }

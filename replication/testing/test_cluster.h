@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,7 @@ class TestCluster {
   log::TempDir directory_;
   InProcessHub hub_;
   std::vector<std::unique_ptr<Node>> nodes_;
+  std::set<uint64_t> declared_;
 };
 
 }  // namespace warren::replication

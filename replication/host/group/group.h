@@ -168,6 +168,9 @@ class Group final : public GroupHandle {
   }
   // According to the local log; also available while mending.
   raft::NodeSet Members() const override;
+  // Returns whether the group has had a leader, as far as this replica knows. The first entry is
+  // written when the group is created, all others by leaders.
+  bool WasLed() const { return !core_ || core_->last().index > raft::Index(1); }
   bool IsStalled(NodeId node) const override { return ports_->connectivity().IsStalled(node); }
   bool leads() const { return lead_.serves(); }
   const raft::EntryHead& last_applied() const { return applied_.last(); }

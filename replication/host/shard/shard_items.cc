@@ -228,7 +228,11 @@ void Shard::OnToLeader(NodeId from, GroupId group, SessionMessage message) {
   if (get != nullptr && get->is_probe) {
     Reply reply;
     reply.id = request->id;
-    reply.code = Find(group) != nullptr ? absl::StatusCode::kOk : absl::StatusCode::kNotFound;
+    const Group* const replica = Find(group);
+    reply.code = replica != nullptr ? absl::StatusCode::kOk : absl::StatusCode::kNotFound;
+    const RemovedGroups& gone = *platform_.removed_groups;
+    if (replica != nullptr ? !replica->WasLed() : gone.Holds(group) || gone.MayHaveLost(group))
+      reply.answer.emplace<GroupMembers>().settled = replica == nullptr && gone.Holds(group);
     SendToSession(from, request->shard, group, std::move(reply));
     return;
   }

@@ -60,6 +60,7 @@ void LivenessMonitor::SetPeers(const std::vector<PeerAddress>& peers, std::vecto
       names_[peer.node] = peer.name;
       if (peer.node != platform_.self) nodes.push_back(peer.node);
     }
+    nodes_ = nodes;
   }
   if (voters.empty()) voters = nodes;
   Post(Peers{.nodes = std::move(nodes), .voters = std::move(voters)});
@@ -122,7 +123,12 @@ void LivenessMonitor::OnDisconnected(NodeId peer, StreamClass stream, const absl
 
 Matrix LivenessMonitor::view() const {
   const absl::MutexLock lock(&mutex_);
-  return liveness_.view();
+  Matrix view = liveness_.view();
+  for (const NodeId node : nodes_) {  // The thread may not have seen the latest SetPeers() yet.
+    const auto row = std::ranges::lower_bound(view, node, {}, &MatrixRow::observer);
+    if (row == view.end() || row->observer != node) view.emplace(row)->observer = node;
+  }
+  return view;
 }
 
 Connectivity LivenessMonitor::connectivity() const {

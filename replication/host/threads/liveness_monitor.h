@@ -130,6 +130,7 @@ class LivenessMonitor {
   base::MonotonicTime wakes_at_ ABSL_GUARDED_BY(mutex_);  // When the thread wakes by itself.
   // Includes former peers.
   absl::flat_hash_map<NodeId, std::string> names_ ABSL_GUARDED_BY(mutex_);
+  std::vector<NodeId> nodes_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;
 };
 
