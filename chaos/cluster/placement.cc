@@ -114,8 +114,7 @@ bool Placement::IsSomewhere(GroupId group) const {
     if (node->IsGone()) continue;
     if (!world_->watch().WasMember(group, node->id())) continue;
     if (!node->IsUp()) return true;
-    // A late append can create an empty replica, which knows no member that it could ask. Only the
-    // application can delete it (Shard::DeleteEmptyReplica()).
+    // A late append can create an empty replica, which the shard deletes later.
     const replication::Group* const replica = node->Find(group);
     if (replica != nullptr && !replica->Members().empty()) return true;
   }

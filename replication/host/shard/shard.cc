@@ -24,6 +24,9 @@ constexpr int kRoundsPerPass = 16;
 // Maximum number of pending notifications to unreachable nodes that a group was removed.
 constexpr size_t kUnsentRemovalsMax = 100'000;
 
+// A leader normally fills an empty replica within this time.
+constexpr absl::Duration kEmptyReplicaWait = absl::Seconds(20);
+
 }  // namespace
 
 ShardNo ShardOf(GroupId group, ShardNo shards) {
@@ -197,6 +200,7 @@ void Shard::Add(std::unique_ptr<Group> group) {
   groups_.Add(std::move(group));
   added.OnReach();
   added.LeadIfAlone();
+  if (added.Members().empty()) WatchEmptyReplica(added.group(), kEmptyReplicaWait);
   Touch(added.group());
 }
 

@@ -117,7 +117,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void LeaveGroup(GroupId group, std::vector<NodeId> members);
 
   // Deletes the replica of a removed group if it was created by a leader's message and has received
-  // nothing since. Such a replica knows no member that could tell it about the removal.
+  // nothing since. Optional: otherwise the shard asks the other nodes after a while.
   void DeleteEmptyReplica(GroupId group);
 
   // Call when a group was removed from all its members, which may be other nodes. Optional; see
@@ -286,6 +286,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void OnToSession(NodeId from, GroupId group, SessionMessage message);
   void OnGroupGone(NodeId from, GroupId group);
   void DeleteReplica(GroupId group, const GroupMembers& members);
+  void WatchEmptyReplica(GroupId group, absl::Duration pause);
   void SendRemovalNotices(NodeId node);
   void OnCreateGroup(NodeId from, const Envelope& envelope);
 

@@ -1,10 +1,13 @@
 // Shard: processing of items, with one function for each kind.
+#include <algorithm>
 #include <utility>
 
 #include "absl/functional/bind_front.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/back_off.h"
 #include "raft/codec.h"
+#include "replication/host/shard/later_nodes.h"
 #include "replication/host/shard/shard.h"
 #include "replication/protocol/message_codec.h"
 
@@ -158,6 +161,32 @@ void Shard::DeleteEmptyReplica(GroupId group) {
   if (found == nullptr || !found->Members().empty()) return;
   found->Removed();
   Touch(group);
+}
+
+// A late message can create a replica that no leader will fill. It knows no member, so it asks all
+// nodes. It is deleted like that of a former member, which is safe even if it is needed again.
+void Shard::WatchEmptyReplica(GroupId group, absl::Duration pause) {
+  const auto is_empty = [this, group] {
+    const Group* const found = Find(group);
+    return found != nullptr && found->Members().empty();
+  };
+  auto answered = [this, group, pause, is_empty](const Reply& reply) {
+    if (!is_empty()) return;
+    if (reply.code == absl::StatusCode::kNotFound)
+      DeleteReplica(group, {.nodes = {}, .settled = true, .term = {}, .commit = {}});
+    if (const auto* members = std::get_if<GroupMembers>(&reply.answer))
+      DeleteReplica(group, *members);
+    if (is_empty()) WatchEmptyReplica(group, base::Doubled(pause, 1, absl::Hours(1)));
+  };
+  // A request without a leader is repeated until its timeout. So it is short, and the requests of
+  // many replicas are spread.
+  const absl::Duration spread = pause * static_cast<int64_t>(group.value() % 64) / 64;
+  CallAt(Now() + pause + spread, [this, group, pause, is_empty, answered] {
+    if (!is_empty()) return;
+    std::vector<NodeId> others = {kLaterNodes};
+    for (const auto& [node, peer] : peers_) others.push_back(node);
+    Ask(group, std::move(others), GetMembers(), std::min(pause / 20, absl::Seconds(10)), answered);
+  });
 }
 
 void Shard::LeaveGroup(GroupId group, std::vector<NodeId> members) {

@@ -89,6 +89,21 @@ class ShardTest : public ::testing::Test {
     return platform;
   }
 
+  static void CreateByHeartbeat(Shard& shard, GroupId group) {
+    raft::Message heartbeat;
+    heartbeat.type = raft::MessageType::kHeartbeat;
+    heartbeat.from = NodeId(2);
+    heartbeat.to = NodeId(1);
+    heartbeat.term = raft::Term(2);
+    shard.Handle(FromPeer{.from = NodeId(2),
+                          .messages = {{.kind = EnvelopeKind::kRaft,
+                                        .shard = 0,
+                                        .group = group,
+                                        .body = raft::EncodeMessage(group, heartbeat).Flatten()}}});
+    shard.Pass();
+    ASSERT_EQ(shard.groups(), 1u);
+  }
+
   void PassAtNextWakeup() {
     clock_.Advance(std::max(*shard_.NextWakeup() - clock_.Now(), absl::ZeroDuration()));
     shard_.Pass();
@@ -237,22 +252,48 @@ TEST_F(ShardTest, ReplicaThatHasReceivedNothingCanBeDeleted) {
   ASSERT_TRUE(log.Open().ok());
   Shard shard(Config(), PlatformWith(*log));
   const GroupId group(5);
-  raft::Message heartbeat;
-  heartbeat.type = raft::MessageType::kHeartbeat;
-  heartbeat.from = NodeId(2);
-  heartbeat.to = NodeId(1);
-  heartbeat.term = raft::Term(2);
-  shard.Handle(FromPeer{.from = NodeId(2),
-                        .messages = {{.kind = EnvelopeKind::kRaft,
-                                      .shard = 0,
-                                      .group = group,
-                                      .body = raft::EncodeMessage(group, heartbeat).Flatten()}}});
-  shard.Pass();
-  ASSERT_EQ(shard.groups(), 1u);
+  CreateByHeartbeat(shard, group);
   shard.DeleteEmptyReplica(group);
   shard.Pass();
   EXPECT_EQ(shard.groups(), 0u);
   EXPECT_TRUE(removed_groups_.Holds(group));
+}
+
+TEST_F(ShardTest, EmptyReplicaAsksAllNodesAndEndsIfItsGroupIsGone) {
+  log::LogFixture log;
+  ASSERT_TRUE(log.Open().ok());
+  Shard shard(Config(), PlatformWith(*log));
+  const GroupId group(5);
+  CreateByHeartbeat(shard, group);
+  shard.Handle(NodeChanged{.node = NodeId(3), .news = NodeNews::kTrusted, .incarnation = {}});
+  // Returns whether the replica has asked.
+  const auto answer = [&](absl::StatusCode code) {
+    log.WriteAll();
+    shard.Handle(WritesCompleted{.groups = {group}});
+    ports_.messages.clear();
+    clock_.Advance(absl::Minutes(5));
+    shard.Pass();
+    for (const base::Bytes& sent : std::exchange(ports_.messages, {})) {
+      const Envelope envelope = Open(sent).value();
+      if (envelope.kind != EnvelopeKind::kToLeader) continue;
+      Reply reply;
+      reply.id = std::get<Request>(DecodeSessionMessage(envelope.body).value()).id;
+      reply.code = code;
+      shard.Handle(FromPeer{.from = NodeId(3),
+                            .messages = {{.kind = EnvelopeKind::kToSession,
+                                          .shard = 0,
+                                          .group = group,
+                                          .body = EncodeSessionMessage(reply).Flatten()}}});
+      shard.Pass();
+      return true;
+    }
+    return false;
+  };
+  ASSERT_TRUE(answer(absl::StatusCode::kInternal));
+  EXPECT_EQ(shard.groups(), 1u);
+  ASSERT_TRUE(answer(absl::StatusCode::kNotFound));
+  EXPECT_EQ(shard.groups(), 0u);
+  EXPECT_TRUE(removed_groups_.MayHaveLost(group));
 }
 
 // The write waited until its session repeated the command, after two seconds.
