@@ -190,8 +190,4 @@ uint32_t Crc32cExtend(uint32_t crc, std::string_view bytes) {
                   : crc32c_internal::ExtendPortable(crc, bytes);
 }
 
-uint32_t Crc32cCombine(uint32_t crc_a, uint32_t crc_b, uint64_t b_bytes) {
-  return Times(crc_a, PowerOfBytes(b_bytes)) ^ crc_b;
-}
-
 }  // namespace warren::base

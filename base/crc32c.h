@@ -15,9 +15,6 @@ uint32_t Crc32cExtend(uint32_t crc, std::string_view bytes);
 
 inline uint32_t Crc32c(std::string_view bytes) { return Crc32cExtend(0, bytes); }
 
-// Returns Crc32c(a + b), given Crc32c(a), Crc32c(b) and the length of b. O(log length).
-uint32_t Crc32cCombine(uint32_t crc_a, uint32_t crc_b, uint64_t b_bytes);
-
 namespace crc32c_internal {
 
 // The two implementations, exposed for tests. ExtendHardware() uses the instruction of x86-64 or

@@ -77,17 +77,6 @@ TEST(Crc32cTest, ExtendContinuesAtAnyCut) {
   }
 }
 
-TEST(Crc32cTest, CombineMatchesTheChecksumOfTheWhole) {
-  const std::string bytes = RandomBytes(3000, 3);
-  const uint32_t whole = Crc32c(bytes);
-  for (size_t cut = 0; cut <= bytes.size(); cut += 17) {
-    const std::string_view view = bytes;
-    EXPECT_EQ(
-        Crc32cCombine(Crc32c(view.substr(0, cut)), Crc32c(view.substr(cut)), bytes.size() - cut),
-        whole);
-  }
-}
-
 TEST(Crc32cTest, EverySingleBitFlipIsSeen) {
   std::string bytes = RandomBytes(200, 4);
   const uint32_t whole = Crc32c(bytes);

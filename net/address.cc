@@ -138,11 +138,4 @@ SocketAddress LocalAddressOf(int socket) {
   return address;
 }
 
-SocketAddress PeerAddressOf(int socket) {
-  SocketAddress address;
-  address.size = sizeof(address.storage);
-  getpeername(socket, address.get(), &address.size);
-  return address;
-}
-
 }  // namespace warren::net

@@ -38,6 +38,5 @@ bool IsLoopbackText(const std::string& address);
 absl::StatusOr<std::vector<SocketAddress>> Resolve(const Endpoint& endpoint);
 
 SocketAddress LocalAddressOf(int socket);
-SocketAddress PeerAddressOf(int socket);
 
 }  // namespace warren::net

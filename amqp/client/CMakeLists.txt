@@ -7,7 +7,6 @@ warren_library(
     co.cc
     confirm_window.cc
     connection.cc
-    delivery_queue.cc
     error.cc
     message.cc
     options.cc

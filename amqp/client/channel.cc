@@ -248,7 +248,6 @@ bool Channel::OnMethod(const Method& method) {
   }
   if (const auto* flow = std::get_if<ChannelFlow>(&method)) {
     if (session_ != nullptr) Send(ChannelFlowOk{.active = flow->active});
-    if (on_flow_ != nullptr) on_flow_(flow->active);
     return true;
   }
   if (const auto* close = std::get_if<ChannelClose>(&method)) return ClosedByServer(*close);
@@ -317,7 +316,6 @@ void Channel::Fail(const absl::Status& why) {
   on_confirm_ = nullptr;
   on_return_ = nullptr;
   on_cancelled_ = nullptr;
-  on_flow_ = nullptr;
 }
 
 void Channel::OnConfirm(absl::AnyInvocable<void(ConfirmRange)> callback) {
@@ -329,7 +327,6 @@ void Channel::OnReturn(absl::AnyInvocable<void(const ReturnedView&)> callback) {
 void Channel::OnConsumerCancelled(absl::AnyInvocable<void(std::string_view)> callback) {
   on_cancelled_ = std::move(callback);
 }
-void Channel::OnFlow(absl::AnyInvocable<void(bool)> callback) { on_flow_ = std::move(callback); }
 void Channel::OnClosed(absl::AnyInvocable<void(const absl::Status&)> callback) {
   on_closed_ = std::move(callback);
 }

@@ -99,7 +99,6 @@ class Channel {
   void OnConfirm(absl::AnyInvocable<void(ConfirmRange)> callback);
   void OnReturn(absl::AnyInvocable<void(const ReturnedView&)> callback);
   void OnConsumerCancelled(absl::AnyInvocable<void(std::string_view consumer_tag)> callback);
-  void OnFlow(absl::AnyInvocable<void(bool active)> callback);
   void OnClosed(absl::AnyInvocable<void(const absl::Status&)> callback);
 
   // Calls `done` when the message with this number is acked (OK) or nacked (ABORTED), or when the
@@ -165,7 +164,6 @@ class Channel {
   absl::AnyInvocable<void(ConfirmRange)> on_confirm_;
   absl::AnyInvocable<void(const ReturnedView&)> on_return_;
   absl::AnyInvocable<void(std::string_view)> on_cancelled_;
-  absl::AnyInvocable<void(bool)> on_flow_;
   absl::AnyInvocable<void(const absl::Status&)> on_closed_;
 };
 

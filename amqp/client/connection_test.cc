@@ -15,7 +15,6 @@
 #include "gtest/gtest.h"
 
 #include "amqp/client/co.h"
-#include "amqp/client/delivery_queue.h"
 #include "amqp/client/testing/scripted_server.h"
 #include "amqp/properties.h"
 #include "tests/support/status_matchers.h"
@@ -174,21 +173,15 @@ asio::awaitable<void> ConsumeThree(asio::io_context* context, ConnectionOptions 
                                    std::vector<size_t>* sizes) {
   const auto connection = co_await co::Open(context, options);
   const auto channel = co_await co::OpenChannel(*connection);
-  // With such a small limit, reading pauses after each message.
-  const auto queue = DeliveryQueue::Make(*connection, {.bytes_max = 1});
-  Channel::OnDelivery into = DeliveryQueue::Into(queue);
-  EXPECT_THAT(co_await co::Consume(*channel, ConsumeSpec("q"), std::move(into)), IsOk());
-  for (int i = 0; i < 3; ++i) {
-    const auto delivery = co_await DeliveryQueue::Next(queue);
-    EXPECT_THAT(delivery, IsOk());
-    sizes->push_back(delivery->body.size());
-  }
-  queue->End(absl::OkStatus());
-  EXPECT_THAT(co_await DeliveryQueue::Next(queue), StatusIs(absl::StatusCode::kCancelled));
-  co_await co::Close(*connection);
+  Channel::OnDelivery count = [sizes, open = connection->get()](const DeliveryView& delivery) {
+    sizes->push_back(delivery.body.size());
+    if (sizes->size() == 3) open->Close([] {});
+  };
+  EXPECT_THAT(co_await co::Consume(*channel, ConsumeSpec("q"), std::move(count)), IsOk());
+  (co_await co::Closed(*connection)).IgnoreError();
 }
 
-TEST_F(ClientConnectionTest, DeliveriesCanBeAwaited) {
+TEST_F(ClientConnectionTest, SmallAndLargeDeliveriesArrive) {
   std::vector<size_t> sizes;
   Run(ConsumeThree(&context_, server_.Options(), &sizes));
   EXPECT_THAT(sizes, ElementsAre(10u, 300'000u, 10u));
@@ -248,13 +241,6 @@ asio::awaitable<void> LoseTheServer(asio::io_context* context, ScriptedServer* s
 
 TEST_F(ClientConnectionTest, AllWaitersAreNotifiedOfAConnectionFailure) {
   Run(LoseTheServer(&context_, &server_));
-}
-
-asio::awaitable<absl::Status> Prepare(std::shared_ptr<Connection> connection, int* prepared) {
-  const auto channel = co_await co::OpenChannel(connection);
-  if (!channel.ok()) co_return channel.status();
-  ++*prepared;
-  co_return (co_await co::DeclareQueue(*channel, QueueSpec("q"))).status();
 }
 
 }  // namespace

@@ -194,20 +194,6 @@ std::vector<const cluster::Binding*> PartitionsOf(const ExchangeView& exchange) 
   return bindings;
 }
 
-std::vector<SuperStream> ListSuperStreams(const VhostView& vhost) {
-  std::vector<SuperStream> all;
-  vhost.ForEachExchange([&all](const ExchangeView& exchange) {
-    if (!exchange.record().arguments.Find(kSuperStreamArgument)) return;
-    SuperStream& found = all.emplace_back(SuperStream{.name = exchange.record().name});
-    for (const cluster::Binding* const binding : PartitionsOf(exchange)) {
-      found.partitions.push_back(binding->destination);
-      found.binding_keys.push_back(binding->key);
-    }
-  });
-  std::ranges::sort(all, {}, &SuperStream::name);
-  return all;
-}
-
 // ---- The part of the Declarer -------------------------------------------------------------------
 
 Refusal Declarer::CheckSuperStream(const Topology& topology, const SuperStream& wanted) {

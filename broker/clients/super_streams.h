@@ -33,7 +33,4 @@ SuperStream SuperStreamWithKeys(const std::string& name, std::vector<std::string
 // an order come last. Valid as long as the topology.
 std::vector<const cluster::Binding*> PartitionsOf(const ExchangeView& exchange);
 
-// Returns the super streams of the vhost, sorted by name and without `arguments`.
-std::vector<SuperStream> ListSuperStreams(const VhostView& vhost);
-
 }  // namespace warren::broker

@@ -50,10 +50,6 @@ std::string Alarms::Reason() const {
   return disk ? "low on disk" : "";
 }
 
-std::optional<uint64_t> ControlGroupLimit(const std::string& membership, const std::string& root) {
-  return base::MemoryLimit({.membership = membership, .root = root});
-}
-
 AlarmLimits LimitsOf(const AlarmConfig& config, const Resources& resources) {
   const uint64_t available = config.memory_available.value_or(resources.memory_available);
   AlarmLimits limits;

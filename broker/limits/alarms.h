@@ -34,11 +34,6 @@ struct Resources {
 // Returns the resources of this process and of the file system that contains `directory`.
 absl::StatusOr<Resources> ReadResources(const std::string& directory);
 
-// Returns the lowest memory limit of the process's control group and its parents, for example of a
-// container or a service. `membership` is the path of /proc/self/cgroup, `root` is the mount point
-// of the control groups.
-std::optional<uint64_t> ControlGroupLimit(const std::string& membership, const std::string& root);
-
 struct Alarms {
   bool memory = false;
   bool disk = false;

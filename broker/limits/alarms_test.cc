@@ -7,6 +7,7 @@
 
 #include "gtest/gtest.h"
 
+#include "base/process/control_group.h"
 #include "tests/support/status_matchers.h"
 
 namespace warren::broker {
@@ -84,7 +85,7 @@ class ControlGroupTest : public ::testing::Test {
     std::ofstream(root_ / path) << text << "\n";
   }
   std::optional<uint64_t> Limit() const {
-    return ControlGroupLimit((root_ / "membership").string(), (root_ / "groups").string());
+    return base::MemoryLimit({.membership = root_ / "membership", .root = root_ / "groups"});
   }
 
   const std::filesystem::path root_;

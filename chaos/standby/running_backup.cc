@@ -11,8 +11,8 @@
 #include "broker/settings/cluster_name.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/depot_watch.h"
-#include "cli/backup/memory_store.h"
 #include "cli/backup/replay.h"
+#include "cli/backup/testing/memory_store.h"
 #include "fmt/format.h"
 
 namespace warren::standby_sim {

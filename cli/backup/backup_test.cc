@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/streams/formats.h"
-#include "cli/backup/memory_store.h"
 #include "cli/backup/recorder.h"
 #include "cli/backup/restore.h"
+#include "cli/backup/testing/memory_store.h"
 #include "cli/backup/verify.h"
 #include "cluster/catalog/codec/codec.h"
 #include "replication/session/queue_entry.h"

@@ -296,10 +296,11 @@ TEST_F(StreamSessionTest, ASuperStreamIsCompletedAfterItsClientHasGone) {
         &frame);
     other.Feed(frame);
   }
-  const std::vector<SuperStream> all =
-      ListSuperStreams(*broker_.directory.topology()->FindVhost("/"));
-  ASSERT_EQ(all.size(), 1U);
-  EXPECT_THAT(all[0].partitions, ElementsAre("b", "a"));
+  const auto topology = broker_.directory.topology();
+  const auto partitions = PartitionsOf(*topology->FindVhost("/")->FindExchange("x"));
+  ASSERT_EQ(partitions.size(), 2U);
+  EXPECT_EQ(partitions[0]->destination, "b");
+  EXPECT_EQ(partitions[1]->destination, "a");
 }
 
 }  // namespace
