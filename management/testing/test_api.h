@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -39,8 +40,9 @@ class FakeHost final : public operations::Host {
   bool IsPluginEnabled(std::string_view) const override { return true; }
   links::LinkSupervisor* links() const override { return nullptr; }
   auth::Backends& backends() const override { return *auth_backends; }
-  std::vector<Answer> AskOthers(const Question&, std::optional<absl::Duration>) const override {
-    return others;
+  std::vector<Answer> AskOthers(const Question& question,
+                                std::optional<absl::Duration>) const override {
+    return ask_others ? ask_others(question) : others;
   }
   Answer Call(cluster::NodeId, std::string_view, const google::protobuf::Message&,
               absl::Duration) const override {
@@ -63,6 +65,7 @@ class FakeHost final : public operations::Host {
   std::string why_stuck;
   cluster::SecondCluster second_cluster;
   std::vector<Answer> others;
+  std::function<std::vector<Answer>(const Question&)> ask_others;  // Replaces `others`.
 };
 
 // A missing field, or one of another type, counts as 0 or empty.
