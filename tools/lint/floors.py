@@ -70,6 +70,51 @@ MAY_READ_PERMISSIONS = [
     "chaos/standby/definitions.cc",  # Compares those of two sites.
 ]
 
+# (folders, a pattern for names that they must not contain, what to do instead). Rule names.
+MUST_NOT_NAME = [
+    (["replication/host", "replication/log"],
+     r"\bGroupKind(?:::k\w+|\s*[({]\s*\d+)|\bk(?:Catalog|Queue|Stream)(?:Copy)?Kind\b",
+     "the library must not ask which kind a group has; add a field to GroupTraits"),
+    (["protocols"], r"\bAccessCache\b|\bRight::", "a protocol decides no permissions; use QueueAccess or the Declarer"),
+    (["management", "server/admin"], r"\bis_stream\b", "use StoredMessages, or ask for the trait that you need"),
+]
+
+# Elsewhere, is_stream may appear only so often.
+STREAM_FOLDERS = ["cluster/catalog", "broker/streams", "operations/streams", "protocols/stream", "formats/stream",
+                  "chaos/streams"]
+IS_STREAM_USES_MAX = 10
+
+# The classes with more than 30 data members, and their files. At most three. Rule members.
+LARGE_CLASSES = {
+    "FlowFollower": "broker/standby/follower/flow_follower.h",
+    "MoveLink": "federation/move_link.h",
+    "RunningServer": "server/node/running_server.h",  # It owns all parts of a node.
+}
+
+# Headers and functions of the product that only tests use. Never add an entry. Rule unused.
+ONLY_IN_TESTS = [
+    # Parts of the libraries that applications can use.
+    "amqp/client/co.h:PublishConfirmed",
+    "amqp/client/co.h:Writable",
+    "amqp/methods.h:HasContent",
+    "amqp/methods.h:MethodName",
+    "formats/amqp10/writer.h:BeginArray",
+    "formats/amqp10/writer.h:Char",
+    "formats/stream/chunk.h:ParseChunk",
+    "raft/core/core.h:TakeNotes",
+    "replication/session/queue_entry.h:AllContents",
+    "replication/transport/in_process.h",
+    "replication/transport/in_process.h:PumpAll",
+    # They only return private state.
+    "base/bytes_pool.h:GetThreadStats",
+    "base/logging/spdlog_sink.h:FailedWrites",
+    "broker/limits/connection_counts.h:OfUser",
+    "protocols/socket_client.h:output_bytes",
+    "raft/core/log.h:Epoch",
+    "replication/log/wal/segment_files.h:files_in_use",
+    "replication/session/queue_replica.h:entries_not_understood",
+]
+
 # (folder, included folder): allowed includes that cause cycles. Never add an entry: move the code that both
 # folders need to a lower folder. Lint reports entries that are no longer needed.
 CYCLES_LEFT = [

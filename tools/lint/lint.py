@@ -15,11 +15,14 @@ import rule_features
 import rule_includes
 import rule_interfaces
 import rule_log_events
+import rule_members
+import rule_names
 import rule_permissions
 import rule_planted
 import rule_purity
 import rule_size
 import rule_text
+import rule_unused
 from tree import Tree
 
 RULES = (
@@ -30,11 +33,14 @@ RULES = (
     rule_includes,
     rule_interfaces,
     rule_log_events,
+    rule_members,
+    rule_names,
     rule_permissions,
     rule_planted,
     rule_purity,
     rule_size,
     rule_text,
+    rule_unused,
 )
 
 

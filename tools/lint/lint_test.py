@@ -5,6 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
+import floors
 import language
 import lint
 from tree import Tree
@@ -37,6 +38,73 @@ class LintTest(unittest.TestCase):
 
     def assert_clean(self, path, text):
         self.assertEqual(self.faults({path: text}), [], text[:200])
+
+
+class NamesTest(LintTest):
+    def test_the_library_names_no_kind_of_group(self):
+        for code in ("kind > GroupKind::kQueue", "kind == GroupKind{3}", "kind == kStreamCopyKind"):
+            for path in ("replication/host/shard/a.cc", "replication/log/a.cc"):
+                self.assert_fires(path, f"bool F() {{ return {code}; }}\n", "names")
+        self.assert_clean("replication/host/a.cc", "void F(GroupKind kind, EnvelopeKind = EnvelopeKind::kRaft);\n")
+        self.assert_clean("replication/host/a_test.cc", "auto kind = GroupKind::kQueue;\n")
+
+    def test_protocols_decide_no_permissions(self):
+        self.assert_fires("protocols/stream/a.cc", "void F(AccessCache* cache);\n", "names")
+        self.assert_fires("protocols/stream/a.cc", "void F() { May(Right::kRead); }\n", "names")
+        self.assert_clean("protocols/stream/a.cc", "void F(QueueAccess* access);  // No AccessCache.\n")
+
+    def test_few_places_ask_for_streams(self):
+        use = "bool F() { return traits().is_stream; }\n"
+        self.assert_fires("management/a.cc", use, "names")
+        self.assert_fires("server/admin/a.cc", use, "names")
+        self.assert_clean("broker/a.cc", use * 10)
+        self.assert_clean("broker/streams/a.cc", use * 11)
+        self.assertEqual(len(self.faults({"broker/a.cc": use * 11})), 11)
+
+
+class MembersTest(LintTest):
+    @staticmethod
+    def with_members(head, count):
+        others = "  void F(int a, int b) { int c = a; }\n  using Id = int;\n  static constexpr int kMax = 1;\n"
+        return f"{head} {{\n{others}" + "".join(f"  std::map<int, int> m{i}_{{}};\n" for i in range(count)) + "};\n"
+
+    def test_a_class_has_at_most_30_data_members(self):
+        self.assert_clean("broker/a.h", self.with_members("class A", 30))
+        self.assert_clean("broker/a.h", self.with_members("struct Config", 31))
+        self.assert_fires("broker/a.h", self.with_members("class A final : public B", 31), "members")
+        self.assert_fires("broker/a.cc", self.with_members("struct A::Impl", 31), "members")
+
+    def test_the_exceptions_are_few_and_needed(self):
+        self.assertLessEqual(len(floors.LARGE_CLASSES), 3)
+        self.assertFalse({"Group", "ShardBroker"} & set(floors.LARGE_CLASSES))
+        for name, path in floors.LARGE_CLASSES.items():
+            self.assert_clean(path, self.with_members(f"class {name}", 31))
+            self.assert_fires(path, self.with_members(f"class {name}", 30), "members")
+
+
+class UnusedTest(LintTest):
+    def test_a_header_that_only_tests_include(self):
+        files = {"net/a.h": "\n", "net/a.cc": '#include "net/a.h"\n', "net/a_test.cc": '#include "net/a.h"\n'}
+        self.assertEqual(self.faults(files), ["net/a.h:1 [unused]"])
+        self.assertEqual(self.faults({**files, "broker/b.cc": '#include "net/a.h"\n'}), [])
+
+    def test_a_function_that_only_tests_call(self):
+        files = {"net/a.h": "int Far();\nint Near() { return 1; }\n", "net/a.cc": "int Far() { return 1; }\n",
+                 "net/a_test.cc": "int n = Far() + Near();\n"}
+        self.assertEqual(self.faults(files), ["net/a.h:1 [unused]", "net/a.h:2 [unused]"])
+        self.assertEqual(self.faults({**files, "broker/b.cc": "int n = Far() + Near();\n"}), [])
+
+
+class FolderSizeTest(LintTest):
+    def test_a_folder_has_at_most_40_sources_besides_tests(self):
+        files = {f"net/a{i}.h": "\n" for i in range(40)}
+        self.assertEqual(self.faults({**files, "net/a_test.cc": "\n"}), [])
+        self.assertEqual(self.faults({**files, "net/a.cc": "\n"}), ["net/README.md:1 [size]"])
+
+    def test_at_most_26_folders_are_at_the_top(self):
+        files = {f"f{i}/a.txt": "\n" for i in range(25)}  # And docs/.
+        self.assertEqual(self.faults(files), [])
+        self.assertEqual(self.faults({**files, "g/a.txt": "\n"}), ["README.md:1 [size]"])
 
 
 class PurityTest(LintTest):
@@ -185,20 +253,21 @@ class PermissionsTest(LintTest):
 class CyclesTest(LintTest):
     def test_folders_that_include_each_other(self):
         files = {
-            "raft/core/core.h": '#include "raft/log/log.h"\n',
+            "raft/node.h": '#include "raft/log/log.h"\n',
             "raft/log/log.h": '\n#include "raft/log/disk/file.h"\n',
             "raft/log/disk/file.h": '\n\n#include "raft/types.h"\n',
             "raft/types.h": "",
         }
-        self.assertEqual(self.faults(files), ["raft/core/core.h:1 [cycles]"])
+        self.assertEqual(self.faults(files), ["raft/node.h:1 [cycles]"])
         del files["raft/types.h"]  # Without this file, there is no cycle.
         self.assertEqual(self.faults(files), [])
 
     def test_tests_and_their_helpers_may_cause_cycles(self):
         files = {
-            "raft/core/core.h": "",
+            "raft/node.h": "",
+            "raft/user.cc": '#include "raft/node.h"\n',
             "raft/core_test.cc": '#include "raft/testing/cluster.h"\n',
-            "raft/testing/cluster.h": '#include "raft/core/core.h"\n',
+            "raft/testing/cluster.h": '#include "raft/node.h"\n',
         }
         self.assertEqual(self.faults(files), [])
 

@@ -1,12 +1,17 @@
-"""size and readme: files are not too long, and each folder has a README of at most one page."""
+"""size and readme: files and folders are not too large, and each folder has a README of at most one page."""
+
+import collections
+import pathlib
 
 import floors
-from tree import Fault
+from tree import Fault, is_test_code
 
 _SOURCES = (".h", ".cc", ".py", ".sh", ".cmake")
 _LINES_WARN = 500
 _LINES_MAX = 800
 _README_LINES_MAX = 40
+_FILES_IN_FOLDER_MAX = 40
+_TOP_FOLDERS_MAX = 26
 
 
 def _sources(tree):
@@ -17,6 +22,17 @@ def _sources(tree):
         hard = lines > _LINES_MAX or floors.owner(path, floors.SHORT_FILES) is not None
         message = f"{lines} lines; move one of its concepts to a separate file"
         yield Fault(path, lines, "size", message, warning=not hard)
+
+
+def _folders(tree):
+    sources = (path for path in tree.select(".h", ".cc") if not is_test_code(path))
+    for folder, count in collections.Counter(str(pathlib.PurePosixPath(path).parent) for path in sources).items():
+        if count > _FILES_IN_FOLDER_MAX:
+            message = f"{count} sources and headers, at most {_FILES_IN_FOLDER_MAX}: sort them into subfolders"
+            yield Fault(f"{folder}/README.md", 1, "size", message)
+    top = {path.split("/")[0] for path in tree.files if "/" in path and not path.startswith(".")}
+    if len(top) > _TOP_FOLDERS_MAX:
+        yield Fault("README.md", 1, "size", f"{len(top)} folders at the top, at most {_TOP_FOLDERS_MAX}")
 
 
 def _readmes(tree):
@@ -34,4 +50,5 @@ def _readmes(tree):
 
 def check(tree):
     yield from _sources(tree)
+    yield from _folders(tree)
     yield from _readmes(tree)

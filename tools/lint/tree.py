@@ -85,7 +85,7 @@ def code_only(text):
 
 
 def is_test_code(path):
-    return path.endswith(("_test.cc", "_fuzz.cc")) or "testing" in path.split("/")
+    return path.endswith(("_test.cc", "_fuzz.cc", "_test_support.h", "_test_values.h")) or "testing" in path.split("/")
 
 
 def line_of(text, offset):
