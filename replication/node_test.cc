@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/threads/awaited.h"
 #include "base/threads/notification.h"
 #include "replication/host/group_spec.h"
 #include "replication/session/queue_replica.h"
@@ -266,6 +267,45 @@ TEST(NodeTest, WipedNodeLosesNoMessageThatItPublishes) {
   ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
   EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
   EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(200u));
+}
+
+// Publishes one message in a session that it never closes.
+class OneMessage final : public SessionListener {
+ public:
+  bool IsConfirmedOn(TestCluster& cluster, uint64_t node) {
+    cluster[node].Do(cluster[node].ShardOfGroup(GroupId(kGroup)), [&](Shard& shard) {
+      Session* const session = shard.OpenSession({}, GroupId(kGroup), cluster.All(), this);
+      session->Publish({}, base::BytesChain(base::Bytes::Copy("content")));
+    });
+    return is_confirmed_.Wait();
+  }
+  void OnPublished(std::span<const PublishOutcome> outcomes) override {
+    is_confirmed_.Callback()(outcomes.front().kind == PublishOutcome::Kind::kConfirmed);
+  }
+  void OnDelivered(ConsumerNumber, std::span<const DeliveredMessage>) override {}
+  void OnConsumer(ConsumerNumber, queue::ConsumerEventKind) override {}
+  void OnLost(ConsumerNumber, queue::KeyRange) override {}
+  void OnGet(const GetOutcome&) override {}
+  void OnRoom() override {}
+  void OnEnded(const absl::Status&) override { is_confirmed_.Callback()(false); }
+
+ private:
+  base::Awaited<bool> is_confirmed_;
+};
+
+// The new session has the id of the open one. Its message was confirmed as a repetition.
+TEST(NodeTest, WipedNodeGetsNoConfirmOfItsEarlierSession) {
+  OneMessage before;
+  OneMessage after;
+  TestCluster cluster(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
+  ASSERT_TRUE(before.IsConfirmedOn(cluster, 1));
+  cluster.Stop(1);
+  cluster.Wipe(1);
+  cluster.Start(1);
+  const uint64_t confirmed = after.IsConfirmedOn(cluster, 1) ? 2 : 1;
+  EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(confirmed));
 }
 
 // An amnesiac would need the answer of node 5 before it could vote.

@@ -7,8 +7,9 @@
 namespace warren::replication {
 
 // Returns whether the queue's state of the session contradicts the results that the session has
-// received.
+// received. A node that was wiped repeats its ids, so the state may be that of an earlier session.
 bool Session::Impl::IsAnother(const AttachedSession& attached) const {
+  if (!has_sent_) return attached.number != SessionNumber();
   return attached.number >= commands_.next() || attached.number < commands_.applied();
 }
 
