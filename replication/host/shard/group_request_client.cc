@@ -29,6 +29,13 @@ constexpr absl::Duration kAskSoonMax = absl::Milliseconds(20);
 // process.
 constexpr int kIdBitsPerIncarnation = 44;
 
+// A node that was wiped repeats its incarnation, so the clock chooses a place within the range.
+uint64_t FirstIdOf(const SessionHost& host) {
+  const auto now = static_cast<uint64_t>(absl::ToInt64Microseconds(host.Now().SinceZero()));
+  return (host.incarnation().value() << kIdBitsPerIncarnation) +
+         now % (uint64_t{1} << (kIdBitsPerIncarnation - 1));
+}
+
 absl::Duration AskSoon(size_t asked_before) {
   return std::min(kAskSoonMax, kAskSoonMin * (1 << std::min<size_t>(asked_before, 4)));
 }
@@ -36,9 +43,7 @@ absl::Duration AskSoon(size_t asked_before) {
 }  // namespace
 
 GroupRequestClient::GroupRequestClient(SessionHost* host, SendCreateFn send_create)
-    : host_(host),
-      send_create_(std::move(send_create)),
-      last_id_(host->incarnation().value() << kIdBitsPerIncarnation) {}
+    : host_(host), send_create_(std::move(send_create)), last_id_(FirstIdOf(*host)) {}
 
 RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Inquiry inquiry,
                                   absl::Duration timeout, AnswerFn answer) {

@@ -158,6 +158,16 @@ TEST_F(GroupRequestClientTest, AnswerForAnEarlierProcessIsIgnored) {
   EXPECT_THAT(answers_, IsEmpty());
 }
 
+TEST_F(GroupRequestClientTest, WipedNodeDoesNotRepeatItsIds) {
+  const auto first_id = [this] {
+    return GroupRequestClient(&host_, nullptr)
+        .Ask(kGroup, {NodeId(2)}, {GetStats()}, kTimeout, nullptr);
+  };
+  const RequestId before = first_id();
+  Pass(absl::Seconds(1));
+  EXPECT_NE(first_id(), before);
+}
+
 TEST_F(GroupRequestClientTest, OwnNodeIsAskedFirst) {
   Ask({NodeId(3), NodeId(2), NodeId(1)});
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
