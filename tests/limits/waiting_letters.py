@@ -124,9 +124,14 @@ class DeadLetterQuotasTest(QuotaCase):
         self.node.start()
         self.limit("max-stored-bytes", 10 * QUOTA)
         client, letters = self.client(), []
-        await_that(lambda: letters.extend(client.take_all("q")) or len(letters) >= len(keys), "all letters arrive")
-        self.assertEqual({(each.fields["exchange"], each.fields["routing-key"], each.body) for each in letters},
-                         {(exchange, "source" if key is None else key, BODY) for exchange, key in routes})
+
+        def distinct():
+            """A letter that was being moved during the crash arrives twice."""
+            letters.extend(client.take_all("q"))
+            return {(each.fields["exchange"], each.fields["routing-key"], each.body) for each in letters}
+
+        await_that(lambda: len(distinct()) >= len(keys), "all letters arrive")
+        self.assertEqual(distinct(), {(exchange, "source" if key is None else key, BODY) for exchange, key in routes})
 
     def test_a_tenant_cannot_exclude_queues_from_the_standby(self):
         self.node = self.enterContext(Node(management=True))
