@@ -9,6 +9,7 @@
 #include "broker/messages/message.h"
 #include "operations/messages/batch_publisher.h"
 #include "operations/messages/queue_requests.h"
+#include "queue/command_codec.h"
 #include "replication/protocol/peek_place.h"
 
 namespace warren::operations {
