@@ -27,8 +27,7 @@ namespace warren::raft {
 //      entries up to that index, so it asked the right set of voters.
 //
 // Afterwards the member votes only in later terms: it records a vote for the current leader in the
-// current term. A group with a single voter has no other voter to ask, so its member starts without
-// this state.
+// current term. The only member of a group has nobody to ask, so it starts without this state.
 class Amnesia {
  public:
   // Records a kTermReply. Replies to queries of an earlier incarnation are ignored. `term` is this

@@ -139,6 +139,28 @@ TEST(RaftAmnesiaCureTest, GroupOfOneStartsWithoutAmnesia) {
   EXPECT_EQ(member.core().role().role, Role::kLeader);
 }
 
+// The learner may be the leader by now.
+TEST(RaftAmnesiaCureTest, OnlyVoterWithALearnerStaysAmnesiac) {
+  Membership members = VotersOnly({1});
+  members.learners.Insert(NodeId(2));
+  RaftMember member(GroupConfig(),
+                    {.membership = members, .term = 3, .log = {3}, .amnesiac = true});
+  EXPECT_TRUE(IsAmnesiac(member));
+}
+
+TEST(RaftAmnesiaCureTest, OnlyMemberWithAChangeInItsLogStaysAmnesiac) {
+  RaftMember member(GroupConfig(), {.membership = VotersOnly({1})});
+  member.BecomeLeader();
+  member.ProposeChange(
+      testing::MakeChange({{.type = MemberChangeType::kAddVoter, .node = NodeId(2)}}));
+  member.Run();
+  Recovered disk = member.disk();
+  disk.membership = VotersOnly({1});
+  disk.applied = disk.hard_state.commit = Index();
+  disk.hard_state.amnesiac = true;
+  EXPECT_TRUE(IsAmnesiac(RaftMember(disk, GroupConfig())));
+}
+
 // ---- Forgiveness ------------------------------------------------------------------------------
 
 TEST(RaftAmnesiaCureTest, GroupOfAmnesiacsWaitsForAnOperator) {

@@ -5,6 +5,19 @@
 #include "base/check.h"
 
 namespace warren::raft {
+namespace {
+
+// Returns whether no other member can know more. A learner may have become a voter by an entry that
+// this member has lost or has not applied yet.
+bool IsOnlyMember(const Member& member) {
+  if (member.membership.AllMembers() != NodeSet{member.config.id}) return false;
+  for (Index i = member.apply.applied() + 1; i <= member.log.Last().index; i = i + 1) {
+    if (member.log.At(i).type == EntryType::kConfig) return false;
+  }
+  return true;
+}
+
+}  // namespace
 
 MessageType VoteResponseTo(MessageType request) {
   return request == MessageType::kVote ? MessageType::kVoteResponse : MessageType::kPreVoteResponse;
@@ -25,9 +38,7 @@ Member::Member(const Config& config_in, Log log_in, Recovered& recovered)
       apply(recovered.applied, config.apply_bytes_max),
       sends_commits_at_once(config.compatibility.eager_commit_broadcast),
       rng(config.seed, config.id.value()) {
-  // In a group with one voter, no other member could confirm the term.
-  const bool alone = !membership.IsJoint() && membership.voters == NodeSet{config.id};
-  if (recovered.hard_state.amnesiac && !alone) amnesia.emplace();
+  if (recovered.hard_state.amnesiac && !IsOnlyMember(*this)) amnesia.emplace();
 }
 
 void Member::EnterTerm(Term new_term) {

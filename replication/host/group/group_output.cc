@@ -290,9 +290,13 @@ void Group::ApplyConfig(const raft::Entry& entry) {
   const raft::NodeSet before = core_->membership().AllMembers();
   Step(raft::ApplyConfigChange{.index = entry.id.index, .change = *change});
   // A snapshot is only useful to members that it contains.
-  for (const NodeId member : core_->membership().AllMembers()) {
+  const raft::NodeSet after = core_->membership().AllMembers();
+  for (const NodeId member : after) {
     if (!before.Contains(member)) snapshots_.Want();
   }
+  // After damage, only a snapshot shows that no other member needs to be asked
+  // (raft/core/amnesia.h).
+  if (after == raft::NodeSet{self()}) snapshots_.Want();
   elections_.ForgetQuorum();
   OnReach();
 }
