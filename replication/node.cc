@@ -53,6 +53,14 @@ MachineKinds WithQueues(const QueueReplicaConfig& config, const NodePlatform& pl
 
 [[noreturn]] void StopTheProcess(const absl::Status&) { std::_Exit(EXIT_FAILURE); }
 
+WantedIdentity IdentityOf(const NodeConfig& config, const base::Clock& clock) {
+  WantedIdentity wanted{.cluster = config.cluster, .name = config.name, .node = config.node};
+  if (!config.node.IsNone() && !config.is_id_new) {
+    wanted.first_incarnation = FirstIncarnationAt(clock.WallNow());
+  }
+  return wanted;
+}
+
 }  // namespace
 
 std::vector<std::string> NodeConfig::Faults() const {
@@ -160,11 +168,9 @@ absl::Status Node::Start() {
                           log::ThreadedLog::Open(config_.log, std::move(log_platform), &recovery_));
   memory_log_ = std::make_unique<log::MemoryLog>(dispatcher_.get());
   split_log_ = std::make_unique<log::SplitLog>(log_.get(), memory_log_.get());
-  WARREN_ASSIGN_OR_RETURN(
-      identity_,
-      OpenIdentity(files_.get(), config_.directory,
-                   {.cluster = config_.cluster, .name = config_.name, .node = config_.node},
-                   Random));
+  WARREN_ASSIGN_OR_RETURN(const auto earlier, ReadIdentity(files_.get(), config_.directory));
+  WARREN_ASSIGN_OR_RETURN(identity_, OpenIdentity(files_.get(), config_.directory,
+                                                  IdentityOf(config_, *platform_.clock), Random));
   identity_.protocol_max = config_.protocol_max;
   platform_.logger = platform_.logger.With({{"node", identity_.name}});
   if (!recovery_.whole) {
@@ -172,7 +178,8 @@ absl::Status Node::Start() {
   }
   MakeWatch();
   WARREN_RETURN_IF_ERROR(StartShards());
-  WARREN_RETURN_IF_ERROR(RecoverGroups());
+  WARREN_RETURN_IF_ERROR(
+      RecoverGroups(earlier ? RemovedGroups::Start::kLater : RemovedGroups::Start::kFirst));
   WARREN_ASSIGN_OR_RETURN(transport_, platform_.transport(identity_, dispatcher_.get()));
   WARREN_RETURN_IF_ERROR(CheckMessageSize(config_, transport_->message_bytes_max()));
   open_transport_ = transport_.get();
@@ -261,7 +268,7 @@ absl::Status Node::StartShards() {
 }
 
 // The shards recover their groups in parallel.
-absl::Status Node::RecoverGroups() {
+absl::Status Node::RecoverGroups(RemovedGroups::Start start) {
   const log::RecoveredGroup* own = nullptr;
   std::vector<std::vector<const log::RecoveredGroup*>> found(shards_.size());
   for (const log::RecoveredGroup& group : recovery_.groups) {
@@ -271,7 +278,7 @@ absl::Status Node::RecoverGroups() {
       found[ShardOfGroup(group.group)].push_back(&group);
     }
   }
-  WARREN_RETURN_IF_ERROR(removed_groups_.Open(log_.get(), own, identity_.incarnation));
+  WARREN_RETURN_IF_ERROR(removed_groups_.Open(log_.get(), own, start));
   std::vector<base::Awaited<absl::Status>> results(shards_.size());
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     Post(shard, [&groups = found[shard], done = results[shard].Callback()](Shard& owner) {

@@ -45,7 +45,9 @@ struct NodeConfig {
   std::string directory;  // Contains all data of this node. Created if missing.
   std::string cluster;    // Nodes only connect to nodes of the same cluster.
   std::string name;       // Unique in the cluster; must be in the node's certificate.
-  NodeId node;         // 0: choose a random id at the first start, and store it in the directory.
+  NodeId node;  // 0: choose a random id at the first start, and store it in the directory.
+  // Set this if `node` was drawn for this directory, so that no earlier directory has had it.
+  bool is_id_new = false;
   ShardNo shards = 0;  // Number of event loops; 0: one per core.
   // The latest protocol version that this node announces. While a node announces an earlier one,
   // the cluster uses that, and nodes with an earlier release can join.
@@ -157,7 +159,7 @@ class Node final : public ShardedNode {
   absl::Status Start();
   void MakeWatch();
   absl::Status StartShards();
-  absl::Status RecoverGroups();
+  absl::Status RecoverGroups(RemovedGroups::Start start);
   void Stop();
 
   class Ports;

@@ -254,9 +254,34 @@ TEST(NodeTest, WipedNodeDoesNotDeclareAnEmptyQueueInPlaceOfItsOwn) {
   EXPECT_TRUE(cluster[1].ListGroups().empty());
 }
 
-// Its sessions get the same ids as before.
-TEST(NodeTest, WipedNodeLosesNoMessageThatItPublishes) {
+// The peers would ignore the heartbeats of an earlier incarnation.
+TEST(NodeTest, WipedNodeRejoinsPeersThatKeepRunning) {
   TestCluster cluster(3);
+  cluster.Stop(1);
+  cluster.Start(1);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  for (int wipes = 0; wipes < 2; ++wipes) {
+    const Incarnation before = cluster[1].identity().incarnation;
+    cluster.Stop(1);
+    cluster.Wipe(1);
+    cluster.Start(1);
+    ASSERT_GT(cluster[1].identity().incarnation, before);
+    ASSERT_EQ(cluster.Publish(2, kGroup, 1).confirmed, 1u);
+    EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
+  }
+}
+
+// A wiped node then repeats its incarnation, and the ids of its sessions.
+TestClusterOptions WithRepeatedIncarnations() {
+  TestClusterOptions options;
+  options.configure = [](NodeConfig& config) { config.is_id_new = true; };
+  return options;
+}
+
+TEST(NodeTest, WipedNodeLosesNoMessageThatItPublishes) {
+  TestCluster cluster(3, WithRepeatedIncarnations());
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());
   ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
   ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
@@ -297,7 +322,7 @@ class OneMessage final : public SessionListener {
 TEST(NodeTest, WipedNodeGetsNoConfirmOfItsEarlierSession) {
   OneMessage before;
   OneMessage after;
-  TestCluster cluster(3);
+  TestCluster cluster(3, WithRepeatedIncarnations());
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());
   ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
   ASSERT_TRUE(before.IsConfirmedOn(cluster, 1));

@@ -167,7 +167,9 @@ absl::Status Node::RecoverGroups(const log::Recovery& recovery) {
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) own = &group;
   }
-  WARREN_RETURN_IF_ERROR(process_->removed_groups->Open(process_->log.get(), own, incarnation_));
+  using Start = replication::RemovedGroups::Start;
+  WARREN_RETURN_IF_ERROR(process_->removed_groups->Open(
+      process_->log.get(), own, incarnation_.value() > 1 ? Start::kLater : Start::kFirst));
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) continue;
     WARREN_RETURN_IF_ERROR(shard(ShardOfGroup(group.group)).Recover(group));

@@ -1,5 +1,6 @@
 #include "replication/host/identity.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -77,6 +78,11 @@ absl::Status CheckWanted(const NodeIdentity& found, const WantedIdentity& wanted
 
 }  // namespace
 
+// No node starts twice within a millisecond.
+Incarnation FirstIncarnationAt(absl::Time now) {
+  return Incarnation(static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 1)));
+}
+
 absl::StatusOr<std::optional<NodeIdentity>> ReadIdentity(log::FileSystem* files,
                                                          const std::string& directory) {
   const std::string path = directory + "/identity";
@@ -103,14 +109,15 @@ absl::StatusOr<NodeIdentity> OpenIdentity(log::FileSystem* files, const std::str
   if (found.has_value()) {
     WARREN_RETURN_IF_ERROR(CheckWanted(*found, wanted, directory));
     identity = *found;
+    identity.incarnation = identity.incarnation + 1;
   } else {
     identity.cluster = wanted.cluster;
     identity.name = wanted.name;
     identity.node = wanted.node;
+    identity.incarnation = wanted.first_incarnation;
     // 63 bits, as the codecs require.
     while (identity.node.IsNone()) identity.node = NodeId(random() >> 1);
   }
-  identity.incarnation = identity.incarnation + 1;
   WARREN_RETURN_IF_ERROR(log::ReplaceFile(files, directory, "identity", Format(identity)));
   return identity;
 }

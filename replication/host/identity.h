@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 #include "replication/log/disk/file_system.h"
 #include "replication/transport/hello.h"
@@ -17,7 +18,13 @@ struct WantedIdentity {
   std::string cluster;  // Not empty.
   std::string name;     // Not empty.
   NodeId node;          // 0: choose a random id at the first start.
+  Incarnation first_incarnation = Incarnation(1);
 };
+
+// Returns the first incarnation for an id that an earlier directory may have had. It is later than
+// the incarnations of that directory, so the peers see a restart. If the wall clock was set back,
+// they refuse the node instead.
+Incarnation FirstIncarnationAt(absl::Time now);
 
 // Returns the stored identity of a data directory, or nullopt for a new directory. Returns
 // DATA_LOSS if the file is damaged.

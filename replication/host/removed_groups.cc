@@ -23,11 +23,10 @@ uint64_t MemoryMarkOf(GroupId group) {
 // kNodeGroup is created before all other groups. So if it is missing, others may be missing, too.
 // If damage may have destroyed groups, the log's recovery has marked kNodeGroup as amnesiac.
 absl::Status RemovedGroups::Open(log::LogStore* log, const log::RecoveredGroup* found,
-                                 Incarnation incarnation) {
+                                 Start start) {
   const absl::MutexLock lock(&mutex_);
   log_ = log;
-  const bool has_lost =
-      found == nullptr ? incarnation > Incarnation(1) : found->hard_state.amnesiac;
+  const bool has_lost = found == nullptr ? start == Start::kLater : found->hard_state.amnesiac;
   if (found == nullptr) {
     raft::Recovered first;
     first.hard_state.amnesiac = has_lost;

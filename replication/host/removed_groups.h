@@ -1,6 +1,8 @@
 // RemovedGroups: the numbers of removed and lost groups.
 #pragma once
 
+#include <cstdint>
+
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
@@ -31,11 +33,13 @@ inline constexpr GroupId kNodeGroup(UINT64_MAX);
 // because the node that orders the creation cannot detect the loss. Thread safety: any thread.
 class RemovedGroups {
  public:
+  enum class Start : uint8_t { kFirst, kLater };  // Of the node with this directory.
+
   explicit RemovedGroups(HostBug bug) : bug_(bug) {}
 
   // `found` is the recovered state of kNodeGroup. If it is null, Open() creates that group. If it
   // is null although the node has started before, the node has lost its log.
-  absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found, Incarnation incarnation);
+  absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found, Start start);
 
   bool Holds(GroupId group) const;
   // Returns whether this node may have lost a replica of the group.

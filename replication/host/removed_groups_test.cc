@@ -15,7 +15,7 @@ TEST(RemovedGroupsTest, RemovedGroupsAreRememberedAfterARestart) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
     EXPECT_FALSE(removed_groups.Holds(GroupId(7)));
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(7)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(9)), IsOk());
@@ -25,8 +25,9 @@ TEST(RemovedGroupsTest, RemovedGroupsAreRememberedAfterARestart) {
   for (int restart = 0; restart < 3; ++restart) {
     ASSERT_THAT(log.Open(), IsOk());
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
-                IsOk());
+    ASSERT_THAT(
+        removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), RemovedGroups::Start::kLater),
+        IsOk());
     EXPECT_TRUE(removed_groups.Holds(GroupId(7)));
     EXPECT_FALSE(removed_groups.Holds(GroupId(8)));
     EXPECT_TRUE(removed_groups.Holds(GroupId(9)));
@@ -40,7 +41,7 @@ TEST(RemovedGroupsTest, OnlyLaterGroupsThatTheNodeHasNotLeftAreNew) {
   log::LogFixture log;
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
   EXPECT_FALSE(removed_groups.IsNew(GroupId(8)));
   removed_groups.SetFirstNew(GroupId(8));
   ASSERT_THAT(removed_groups.RecordLost(GroupId(9)), IsOk());
@@ -54,7 +55,7 @@ TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(8)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(100)), IsOk());
@@ -65,8 +66,9 @@ TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   }
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
-              IsOk());
+  ASSERT_THAT(
+      removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), RemovedGroups::Start::kLater),
+      IsOk());
   EXPECT_TRUE(removed_groups.Holds(GroupId(7)));
   EXPECT_TRUE(removed_groups.Holds(GroupId(8)));
   EXPECT_FALSE(removed_groups.Holds(GroupId(9)));
@@ -78,15 +80,16 @@ TEST(RemovedGroupsTest, AGroupInMemoryThatAPeerHasCountsAsLost) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(8)), IsOk());
     log.WriteAll();
   }
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
-              IsOk());
+  ASSERT_THAT(
+      removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), RemovedGroups::Start::kLater),
+      IsOk());
   removed_groups.NoteReplicaElsewhere(GroupId(7));
   removed_groups.NoteReplicaElsewhere(GroupId(8));
   EXPECT_FALSE(removed_groups.Holds(GroupId(7)));
@@ -99,7 +102,7 @@ TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
     for (uint64_t group = 3; group <= 300; group += 3) {
       removed_groups.Add(GroupId(group - 2));
       removed_groups.Add(GroupId(group - 1));
@@ -112,7 +115,7 @@ TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
   const log::RecoveredGroup* const found = log.Recovered(kNodeGroup.value());
   EXPECT_LT(found->snapshot->state.size(), 30u);
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, found, Incarnation(2)), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, found, RemovedGroups::Start::kLater), IsOk());
   EXPECT_TRUE(removed_groups.Holds(GroupId(1)));
   EXPECT_TRUE(removed_groups.Holds(GroupId(300)));
 }
@@ -121,7 +124,7 @@ TEST(RemovedGroupsTest, RemovingAGroupRecordedInAdvanceWritesNothing) {
   log::LogFixture log;
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
   ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
   ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
   log.WriteAll();
@@ -138,15 +141,16 @@ TEST(RemovedGroupsTest, NodeThatHasLostItsLogMayHaveLostAllOlderGroups) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(5)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kLater), IsOk());
     EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(7)));
     log.WriteAll();
   }
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(6)),
-                IsOk());
+    ASSERT_THAT(
+        removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), RemovedGroups::Start::kLater),
+        IsOk());
     EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(9))) << "it is not known yet which are new";
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(6)), IsOk());
     removed_groups.SetFirstNew(GroupId(9));
@@ -156,8 +160,9 @@ TEST(RemovedGroupsTest, NodeThatHasLostItsLogMayHaveLostAllOlderGroups) {
   }
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(7)),
-              IsOk());
+  ASSERT_THAT(
+      removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), RemovedGroups::Start::kLater),
+      IsOk());
   EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(8)));
   EXPECT_FALSE(removed_groups.MayHaveLost(GroupId(9)));
   EXPECT_TRUE(removed_groups.Holds(GroupId(6)));
@@ -169,7 +174,7 @@ TEST(RemovedGroupsTest, OnlyALossCausesDoubts) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, RemovedGroups::Start::kFirst), IsOk());
     EXPECT_FALSE(removed_groups.MayHaveLost(GroupId(7)));
     log.WriteAll();
   }
@@ -178,7 +183,7 @@ TEST(RemovedGroupsTest, OnlyALossCausesDoubts) {
   for (const bool is_damaged : {false, true}) {
     found.hard_state.amnesiac = is_damaged;
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, &found, Incarnation(2)), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, &found, RemovedGroups::Start::kLater), IsOk());
     EXPECT_EQ(removed_groups.MayHaveLost(GroupId(7)), is_damaged);
   }
 }

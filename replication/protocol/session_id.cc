@@ -8,6 +8,10 @@ constexpr int kIncarnationBits = 16;
 constexpr int kCounterBits = 28;
 static_assert(kNodeBits + kIncarnationBits + kCounterBits == 64);
 
+constexpr uint64_t kIncarnations = uint64_t{1} << kIncarnationBits;  // The bits wrap around.
+// The news of a restart and the commands of a process are fewer starts apart than this.
+constexpr uint64_t kNearStarts = 8;
+
 constexpr uint32_t kCounterMask = (uint32_t{1} << kCounterBits) - 1;
 
 // Every bit of the result depends on every bit of `value`. Do not change the constants: nodes with
@@ -23,8 +27,12 @@ constexpr uint64_t Mix(uint64_t value) {
 constexpr uint64_t NodePart(NodeId node) { return Mix(node.value()) >> (64 - kNodeBits); }
 
 constexpr uint64_t PrefixOf(NodeId node, Incarnation incarnation) {
-  const uint64_t life = incarnation.value() & ((uint64_t{1} << kIncarnationBits) - 1);
+  const uint64_t life = incarnation.value() % kIncarnations;
   return NodePart(node) << kIncarnationBits | life;
+}
+
+uint64_t StartsSince(SessionId session, Incarnation incarnation) {
+  return (incarnation.value() - (session.value() >> kCounterBits)) % kIncarnations;
 }
 
 }  // namespace
@@ -45,10 +53,13 @@ bool SessionIds::IsOf(SessionId session, NodeId node) {
 }
 
 bool SessionIds::IsOfFormerLife(SessionId session, NodeId node, Incarnation incarnation) {
-  if (!IsOf(session, node)) return false;
-  const uint64_t life = session.value() >> kCounterBits;
-  const uint64_t since = (incarnation.value() - life) & ((uint64_t{1} << kIncarnationBits) - 1);
-  return since > 0 && since < uint64_t{1} << (kIncarnationBits - 1);  // The bits wrap around.
+  const uint64_t since = StartsSince(session, incarnation);
+  return IsOf(session, node) && since > 0 && since <= kNearStarts;
+}
+
+bool SessionIds::IsOfOtherLife(SessionId session, NodeId node, Incarnation incarnation) {
+  const uint64_t since = StartsSince(session, incarnation);
+  return IsOf(session, node) && since > 0 && since < kIncarnations - kNearStarts;
 }
 
 bool SessionIds::IsOf(SessionId session, NodeId node, Incarnation incarnation) {

@@ -31,11 +31,14 @@ class SessionIds {
   SessionIds(NodeId node, Incarnation incarnation, ShardNo shard = 0, ShardNo shards = 1);
   SessionId Next();
 
-  // Return whether the id belongs to the node, to this incarnation of it, or to an earlier one. May
+  // Return whether the id belongs to the node, to this incarnation of it, or to a recent one. May
   // also return true for another node with the same hash.
   static bool IsOf(SessionId session, NodeId node);
   static bool IsOf(SessionId session, NodeId node, Incarnation incarnation);
   static bool IsOfFormerLife(SessionId session, NodeId node, Incarnation incarnation);
+  // Like IsOfFormerLife(), but also true for the ids from before a wipe, whose bits of the
+  // incarnation are arbitrary. Requires: `incarnation` is at most a few starts behind.
+  static bool IsOfOtherLife(SessionId session, NodeId node, Incarnation incarnation);
 
  private:
   uint64_t prefix_ = 0;

@@ -30,8 +30,16 @@ TEST(SessionIdsTest, EarlierLifeIsRecognized) {
   EXPECT_FALSE(SessionIds::IsOfFormerLife(id, kNode, Incarnation(0x7'fffe)));
   EXPECT_FALSE(SessionIds::IsOfFormerLife(id, kNode, Incarnation(0x7'ffff)));
   EXPECT_TRUE(SessionIds::IsOfFormerLife(id, kNode, Incarnation(0x8'0000)));
-  EXPECT_TRUE(SessionIds::IsOfFormerLife(id, kNode, Incarnation(0x8'1000)));
   EXPECT_FALSE(SessionIds::IsOfFormerLife(id, NodeId(2), Incarnation(0x8'0000)));
+}
+
+TEST(SessionIdsTest, LifeBeforeAWipeIsRecognized) {
+  const SessionId id = SessionIds(kNode, Incarnation(0x7'ffff)).Next();
+  EXPECT_FALSE(SessionIds::IsOfOtherLife(id, kNode, Incarnation(0x7'fffe)));
+  EXPECT_FALSE(SessionIds::IsOfOtherLife(id, kNode, Incarnation(0x7'ffff)));
+  for (const uint64_t later : {0x8'0000u, 0x8'1000u, 0x8'f000u}) {
+    EXPECT_TRUE(SessionIds::IsOfOtherLife(id, kNode, Incarnation(later)));
+  }
 }
 
 TEST(SessionIdsTest, OnlyTheLowBitsOfAnIncarnationCount) {

@@ -186,7 +186,11 @@ class QueueLeader {
   const queue::Machine* const machine_;
 
   LeaderSessions sessions_;
-  absl::btree_map<NodeId, Incarnation> lives_;  // Known incarnations.
+  struct Lives {
+    Incarnation current;
+    Incarnation previous;  // After a wipe, it is far from the current one.
+  };
+  absl::btree_map<NodeId, Lives> lives_;  // Known incarnations.
   absl::btree_set<NodeId> suspected_;
   absl::btree_map<NodeId, raft::LogTime> detach_at_;  // See FailoverRules::detach_after.
   ContentReader reader_;

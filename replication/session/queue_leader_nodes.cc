@@ -1,5 +1,6 @@
 // QueueLeader: sessions of nodes that fail, return or restart.
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "replication/protocol/session_id.h"
@@ -8,7 +9,10 @@
 namespace warren::replication {
 
 void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
-  if (incarnation != Incarnation()) lives_[node] = incarnation;
+  if (incarnation != Incarnation()) {
+    Lives& lives = lives_[node];
+    if (incarnation != lives.current) lives.previous = std::exchange(lives.current, incarnation);
+  }
   switch (news) {
     case NodeNews::kSuspected:
       Suspect(node);
@@ -74,7 +78,7 @@ void QueueLeader::Trust(NodeId node) {
 void QueueLeader::DetachFormer(NodeId node, Incarnation incarnation) {
   if (incarnation == Incarnation()) return;
   for (const queue::SessionView& view : machine_->ListSessions()) {
-    if (!SessionIds::IsOfFormerLife(view.session, node, incarnation)) continue;
+    if (!SessionIds::IsOfOtherLife(view.session, node, incarnation)) continue;
     const LeaderSession* session = sessions_.Find(view.session);
     // Belongs to another node with the same hash.
     if (session != nullptr && session->node != node) continue;
@@ -86,9 +90,13 @@ void QueueLeader::DetachFormer(NodeId node, Incarnation incarnation) {
 // been in the log.
 void QueueLeader::DetachIfFormer(SessionId session, SessionEpoch epoch) {
   const LeaderSession* attached = sessions_.Find(session);
-  for (const auto& [node, incarnation] : lives_) {
+  for (const auto& [node, lives] : lives_) {
     const bool its = attached == nullptr || attached->node == node;
-    if (!its || !SessionIds::IsOfFormerLife(session, node, incarnation)) continue;
+    const bool is_previous = lives.previous != Incarnation() &&
+                             SessionIds::IsOf(session, node, lives.previous) &&
+                             SessionIds::IsOfOtherLife(session, node, lives.current);
+    if (!its || !(is_previous || SessionIds::IsOfFormerLife(session, node, lives.current)))
+      continue;
     Housekeep(queue::DetachSession{.session = session, .epoch = epoch});
     return;
   }

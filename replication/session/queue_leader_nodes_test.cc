@@ -84,6 +84,16 @@ TEST_F(QueueLeaderTest, LateMessageOfAnEarlierLifeOpensNoSession) {
   EXPECT_EQ(replica_.machine().GetCounts().sessions, 0u);
 }
 
+TEST_F(QueueLeaderTest, LateMessageFromBeforeAWipeOpensNoSession) {
+  SessionIds former(kNode, Incarnation(1));
+  replica_.OnNode(kNode, NodeNews::kTrusted, Incarnation(1));
+  replica_.OnNode(kNode, NodeNews::kRestarted, Incarnation(0x1'f000));
+  replica_.OnMessage(kNode, NodeId(1), AttachOf(former.Next(), 1));
+  group_.Commit(replica_);
+  group_.Commit(replica_);
+  EXPECT_EQ(replica_.machine().GetCounts().sessions, 0u);
+}
+
 TEST_F(QueueLeaderTest, NewLifeMaySendBeforeItIsAnnounced) {
   SessionIds next(kNode, Incarnation(2));
   replica_.OnNode(kNode, NodeNews::kTrusted, Incarnation(1));

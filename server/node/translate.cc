@@ -278,6 +278,7 @@ absl::StatusOr<std::vector<shovel::StaticShovel>> ShovelsOf(const Config& config
 
 replication::NodeConfig NodeConfigOf(const Config& config) {
   replication::NodeConfig to;
+  to.is_id_new = true;  // Formation draws a new id for each empty directory.
   to.directory = config.node.data_dir;
   to.cluster = "warren";
   to.name = config.node.name;

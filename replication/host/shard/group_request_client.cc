@@ -28,11 +28,12 @@ constexpr absl::Duration kAskSoonMax = absl::Milliseconds(20);
 // Each start of a node has its own range of ids, because an answer can outlive its request's
 // process.
 constexpr int kIdBitsPerIncarnation = 44;
+constexpr uint64_t kIdRanges = uint64_t{1} << (63 - kIdBitsPerIncarnation);
 
-// A node that was wiped repeats its incarnation, so the clock chooses a place within the range.
+// A restored or wiped directory can repeat a range, so the clock chooses a place within the range.
 uint64_t FirstIdOf(const SessionHost& host) {
   const auto now = static_cast<uint64_t>(absl::ToInt64Microseconds(host.Now().SinceZero()));
-  return (host.incarnation().value() << kIdBitsPerIncarnation) +
+  return (host.incarnation().value() % kIdRanges << kIdBitsPerIncarnation) +
          now % (uint64_t{1} << (kIdBitsPerIncarnation - 1));
 }
 

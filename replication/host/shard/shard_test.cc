@@ -77,7 +77,7 @@ class ShardTest : public ::testing::Test {
 
   // For shards with groups.
   ShardPlatform PlatformWith(log::LogStore& log) {
-    EXPECT_TRUE(removed_groups_.Open(&log, nullptr, Incarnation(1)).ok());
+    EXPECT_TRUE(removed_groups_.Open(&log, nullptr, RemovedGroups::Start::kFirst).ok());
     ShardPlatform platform = Platform();
     platform.log = &log;
     platform.machines[GroupKind::kQueue] = {
