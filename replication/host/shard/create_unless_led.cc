@@ -1,5 +1,6 @@
 #include "replication/host/shard/create_unless_led.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,7 +17,10 @@ namespace {
 struct Creation {
   Shard* shard = nullptr;
   GroupSpec spec{};
+  std::vector<NodeId> nodes{};
   base::MonotonicTime until{};
+  absl::Duration attempt_timeout = absl::Seconds(1);
+  base::MonotonicTime probed_at{};
   GroupRequestClient::DoneFn done{};  // Null once the caller has its answer.
   std::vector<RequestId> probes{};
   size_t answers_missing = 0;
@@ -43,6 +47,28 @@ absl::Status JoinExisting(const Creation& creation) {
   return absl::IsAlreadyExists(refusal) ? absl::OkStatus() : refusal;
 }
 
+void Probe(Creation next);
+
+// Another node may create the group at any time, and a member may be wiped after that. So each
+// repetition needs new answers, and so does a creation whose first answers have become old.
+void CreateOnce(Creation& creation) {
+  Shard& shard = *creation.shard;
+  const absl::Duration limit = std::min(creation.attempt_timeout, creation.until - shard.Now());
+  Creation next{.shard = &shard,
+                .spec = creation.spec,
+                .nodes = creation.nodes,
+                .until = creation.until,
+                .attempt_timeout = 2 * creation.attempt_timeout,
+                .done = creation.End()};
+  if (shard.Now() - creation.probed_at > creation.attempt_timeout) return Probe(std::move(next));
+  auto created = [next = std::move(next)](const absl::Status& status) mutable {
+    if (!absl::IsDeadlineExceeded(status) || next.shard->Now() >= next.until)
+      return next.done(status);
+    Probe(std::move(next));
+  };
+  shard.CreateOnAll(creation.spec, limit, std::move(created), GroupRequestClient::Sends::kOnce);
+}
+
 void OnProbed(Creation& creation, NodeId node, const Reply& reply) {
   if (creation.done == nullptr) return;
   Shard& shard = *creation.shard;
@@ -52,7 +78,7 @@ void OnProbed(Creation& creation, NodeId node, const Reply& reply) {
   } else if (reply.code != absl::StatusCode::kNotFound) {
     return creation.Fail(
         absl::StatusCode::kDeadlineExceeded,
-        absl::StrCat(" was not created, because node ", node.value(),
+        absl::StrCat(" is not ready, because node ", node.value(),
                      " has not said whether it exists already; start that node and try again"));
   } else if (detail != nullptr && detail->settled) {
     return creation.Fail(absl::StatusCode::kFailedPrecondition,
@@ -60,8 +86,19 @@ void OnProbed(Creation& creation, NodeId node, const Reply& reply) {
   } else if (node == shard.self()) {
     creation.knows_of_own_loss = detail != nullptr;
   }
-  if (--creation.answers_missing == 0)
-    shard.CreateOnAll(std::move(creation.spec), creation.until - shard.Now(), creation.End());
+  if (--creation.answers_missing == 0) CreateOnce(creation);
+}
+
+void Probe(Creation next) {
+  const auto creation = std::make_shared<Creation>(std::move(next));
+  Shard& shard = *creation->shard;
+  creation->probed_at = shard.Now();
+  creation->answers_missing = creation->nodes.size();
+  for (const NodeId node : creation->nodes) {
+    creation->probes.push_back(shard.Ask(
+        creation->spec.group, {node}, GetMembers{.is_probe = true}, creation->until - shard.Now(),
+        [creation, node](const Reply& reply) { OnProbed(*creation, node, reply); }));
+  }
 }
 
 }  // namespace
@@ -75,16 +112,11 @@ void CreateUnlessLed(Shard* shard, GroupSpec spec, const Matrix& cluster, absl::
   for (const MatrixRow& row : cluster) {
     if (!spec.voters.Contains(row.observer)) nodes.push_back(row.observer);
   }
-  const auto creation = std::make_shared<Creation>(Creation{.shard = shard,
-                                                            .spec = std::move(spec),
-                                                            .until = shard->Now() + timeout,
-                                                            .done = std::move(done),
-                                                            .answers_missing = nodes.size()});
-  for (const NodeId node : nodes) {
-    creation->probes.push_back(
-        shard->Ask(group, {node}, GetMembers{.is_probe = true}, timeout,
-                   [creation, node](const Reply& reply) { OnProbed(*creation, node, reply); }));
-  }
+  Probe({.shard = shard,
+         .spec = std::move(spec),
+         .nodes = std::move(nodes),
+         .until = shard->Now() + timeout,
+         .done = std::move(done)});
 }
 
 }  // namespace warren::replication

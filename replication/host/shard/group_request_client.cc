@@ -146,13 +146,15 @@ void GroupRequestClient::OnReply(NodeId from, Reply reply) {
   answer(std::move(reply));
 }
 
-void GroupRequestClient::CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done) {
+void GroupRequestClient::CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done,
+                                     Sends sends) {
   const GroupId group = spec.group;
   if (creating_.contains(group)) {
     return done(absl::AlreadyExistsError(
         absl::StrCat("group ", group.value(), " is already being created")));
   }
   Creating creating;
+  creating.sends = sends;
   creating.spec = std::move(spec);
   creating.done = std::move(done);
   creating.until = host_->Now() + timeout;
@@ -253,7 +255,7 @@ void GroupRequestClient::AdvanceCreating() {
     }
     if (creating.again_at <= now) {
       creating.again_at = now + kCreateAgain;
-      SendCreates(creating);
+      if (creating.sends == Sends::kUntilAnswered) SendCreates(creating);
     }
     ++at;
   }

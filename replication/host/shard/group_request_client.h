@@ -54,7 +54,13 @@ class GroupRequestClient {
   // created it; after half a second a majority is enough. A voter that learns of the group later,
   // from the leader, may vote only after it has contacted all members (docs/decisions/0015).
   // FAILED_PRECONDITION: a group with this number existed and was removed.
-  void CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done);
+  //
+  // Requires: the group has never had a leader. A voter that was wiped would create it again, and
+  // vote with an empty log. If other callers may create and use the group meanwhile, only the first
+  // message is known to meet that requirement: use Sends::kOnce.
+  enum class Sends : uint8_t { kUntilAnswered, kOnce };
+  void CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done,
+                   Sends sends = Sends::kUntilAnswered);
 
   void OnReply(NodeId from, Reply reply);
   void OnCreated(NodeId from, GroupId group, const absl::Status& status);
@@ -80,6 +86,7 @@ class GroupRequestClient {
     base::MonotonicTime until;
   };
   struct Creating {
+    Sends sends = Sends::kUntilAnswered;
     GroupSpec spec;
     DoneFn done;
     raft::NodeSet created;

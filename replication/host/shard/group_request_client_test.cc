@@ -465,6 +465,19 @@ TEST_F(GroupRequestClientTest, CreationCallbackMayStartTheNextCreation) {
   EXPECT_EQ(done_.size(), 32u);
 }
 
+TEST_F(GroupRequestClientTest, CreationThatIsSentOnceIsNotRepeated) {
+  request_client_.CreateOnAll(
+      Spec(), kTimeout, [this](absl::Status status) { done_.push_back(std::move(status)); },
+      GroupRequestClient::Sends::kOnce);
+  EXPECT_EQ(TakeCreates().size(), 3u);
+  Pass(kTimeout / 2);
+  EXPECT_THAT(TakeCreates(), IsEmpty());
+  Created(1);
+  Created(2);
+  Pass(kTimeout / 4);
+  EXPECT_THAT(done_, ::testing::ElementsAre(absl::OkStatus()));
+}
+
 TEST_F(GroupRequestClientTest, LateCreationAnswersAreIgnored) {
   Created(1);
   request_client_.OnCreated(NodeId(1), GroupId(71), absl::InternalError("another"));

@@ -294,8 +294,9 @@ RequestId Shard::Configure(GroupId group, std::vector<NodeId> members,
                              timeout, std::move(answer));
 }
 
-void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {
-  request_client_.CreateOnAll(std::move(spec), timeout, std::move(done));
+void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done,
+                        GroupRequestClient::Sends sends) {
+  request_client_.CreateOnAll(std::move(spec), timeout, std::move(done), sends);
   unfinished_ = true;
 }
 

@@ -162,7 +162,8 @@ class Shard final : public GroupPorts, public SessionHost {
   // Returns whether the request may have changed its group, or may still do so.
   bool GiveUp(RequestId id) { return request_client_.GiveUp(id); }
   // Creates a group on its members; see GroupRequestClient::CreateOnAll().
-  void CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done);
+  void CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done,
+                   GroupRequestClient::Sends sends = GroupRequestClient::Sends::kUntilAnswered);
 
   // Sends a message of the application to its counterpart on another node: at most once, in order
   // between two shards. Returns false if `to` is this node or is suspected, or if the message was
