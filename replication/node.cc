@@ -333,6 +333,16 @@ void Node::Do(ShardNo shard, absl::AnyInvocable<void(Shard&)> task) {
   end.Wait();
 }
 
+absl::Status Node::CreateGroup(GroupSpec spec, DeclareOptions options) {
+  WARREN_RETURN_IF_ERROR(Validate(spec));
+  base::Awaited<absl::Status> result;
+  Post(ShardOfGroup(spec.group), [&, done = result.Callback()](Shard& shard) {
+    if (options.is_new) return shard.CreateOnAll(std::move(spec), options.timeout, done);
+    CreateUnlessLed(&shard, std::move(spec), Reachability(), options.timeout, done);
+  });
+  return result.Wait();
+}
+
 absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& members,
                                 const queue::QueueConfig& config, DeclareOptions options) {
   WARREN_RETURN_IF_ERROR(config.Validate());
@@ -342,17 +352,12 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
   for (const NodeId member : members) spec.voters.Insert(member);
   spec.state = QueueReplica::InitialState(config);
   spec.durability = options.durability;
-  WARREN_RETURN_IF_ERROR(Validate(spec));
+  WARREN_RETURN_IF_ERROR(CreateGroup(std::move(spec), options));
 
   base::Awaited<absl::Status> result;
   Post(ShardOfGroup(group), [&, done = result.Callback()](Shard& shard) {
-    auto configure = [&, done](absl::Status created) {
-      if (!created.ok()) return done(std::move(created));
-      shard.Ask(group, members, queue::Configure{.config = config}, options.timeout,
-                [done](const Reply& reply) { done(absl::Status(reply.code, reply.text)); });
-    };
-    if (options.is_new) return shard.CreateOnAll(std::move(spec), options.timeout, configure);
-    CreateUnlessLed(&shard, std::move(spec), Reachability(), options.timeout, configure);
+    shard.Ask(group, members, queue::Configure{.config = config}, options.timeout,
+              [done](const Reply& reply) { done(absl::Status(reply.code, reply.text)); });
   });
   return result.Wait();
 }

@@ -135,6 +135,9 @@ class Node final : public ShardedNode {
   // Runs `task` on the shard and waits until it has finished. Must not be called on a shard.
   void Do(ShardNo shard, absl::AnyInvocable<void(Shard&)> task);
 
+  // Creates a group of any kind on its voters, unless it exists. Safe to call at each start, also
+  // on a node that was wiped. Must not be called on a shard. Ignores `options.durability`.
+  absl::Status CreateGroup(GroupSpec spec, DeclareOptions options = {});
   // Creates a queue on `members` and waits until it is available. If the queue exists, applies the
   // configuration. Must not be called on a shard. Returns INVALID_ARGUMENT for an invalid
   // configuration, or for a queue in memory with more than one member. Returns FAILED_PRECONDITION
