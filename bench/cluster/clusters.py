@@ -47,6 +47,15 @@ class Cluster:
     def cpu_seconds(self):
         return sum(group.cpu_seconds() for group in self._groups())
 
+    def wake_ups(self):
+        """Returns how often the threads of all nodes have waited."""
+        waits = 0
+        for pid in (pid for group in self._groups() for pid in group.pids()):
+            for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"):
+                with contextlib.suppress(OSError):  # The thread may have ended.
+                    waits += int(status.read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
+        return waits
+
     def resident_bytes(self):
         """Returns the memory of the node that uses the most."""
         return max(group.resident_bytes() for group in self._groups())

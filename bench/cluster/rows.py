@@ -9,6 +9,7 @@ import time
 
 from bench.broker.load import Failed
 from bench.cluster import disk
+from bench.cluster.fleet import Fleet
 
 _DRAIN = 60
 
@@ -227,10 +228,15 @@ ALL = {
     "steady_1k": Load("-s 1024 -c 2000 -r 1000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
     "steady_5k": Load("-s 1024 -c 2000 -r 5000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
     "steady_5k_100q": Load(f"-s 1024 -c 2000 -r 50 -q 500 {_QUEUES.format(100)}", "rate cpu p50 p99", "end_to_end_ms"),
+    "fleet": Fleet("--quorum-queue"),
+    "fleet_balanced": Fleet("--quorum-queue --queue-args x-queue-leader-locator=balanced"),
+    "fleet_classic": Fleet("--auto-delete false"),
     "sync_confirm": Load("-s 1024 -c 1 -q 10", "rate p50 p99"),
     "prefetch_1": functools.partial(work_queue, 1),
     "prefetch_1_20c": functools.partial(work_queue, 20),
+    "sync_100p": Load(f"-s 1024 -c 1 -x 100 {_FAST_CONSUMER}", "confirm_rate p50 p99"),
     "sync_100p_prefetch_1": Load("-s 1024 -c 1 -x 100 -y 20 -q 1", "confirm_rate rate p50 p99"),
+    "fleet.search": Fleet("--quorum-queue").capacity,
     "quorum_1k_w256": Load(f"-s 1024 -c 256 {_FAST_CONSUMER}"),
     "quorum_1k_w256.librabbitmq": quorum_1k_w256_librabbitmq,
     "quorum_1k_w2000": Load(f"-s 1024 -c 2000 {_FAST_CONSUMER}"),
@@ -251,4 +257,4 @@ ALL = {
 }
 
 # These rows run only once, because they take long or depend on their own earlier results.
-ONCE = {"queues_1k", "queues_10k", "backlog_1m", "failover_gap", "stop_gap", "rolling_gap"}
+ONCE = {"fleet.search", "queues_1k", "queues_10k", "backlog_1m", "failover_gap", "stop_gap", "rolling_gap"}

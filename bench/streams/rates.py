@@ -76,11 +76,12 @@ class Read:
 
 
 _AIMS = {"amqp": 3, "stream": 1}
+_READ_AIMS = {"amqp": 3, "stream": 1.2}
 
 # In the order of execution. Reading comes first, because brokers clean up for a while after publishing.
 ALL = {
-    **{f"read.1k.{each}": Read(each, "backlog", 1, _AIMS[each]) for each in PROTOCOLS},
-    **{f"read.1k.10_consumers.{each}": Read(each, "backlog", 10, _AIMS[each]) for each in PROTOCOLS},
+    **{f"read.1k.{each}": Read(each, "backlog", 1, _READ_AIMS[each]) for each in PROTOCOLS},
+    **{f"read.1k.10_consumers.{each}": Read(each, "backlog", 10, _READ_AIMS[each]) for each in PROTOCOLS},
     **{f"read.small_chunks.{each}": Read(each, "small_chunks", 1, 2) for each in PROTOCOLS},
     **{f"publish.100b.{each}": Publish(each, 100, _AIMS[each]) for each in PROTOCOLS},
     **{f"publish.1k.{each}": Publish(each, _KIB, _AIMS[each]) for each in PROTOCOLS},
