@@ -267,12 +267,16 @@ void Subscription::OnRead(absl::StatusOr<ReadResult> result) {
   }
   read_timeout_.Reset();  // The duration of a read that has waited for a chunk tells nothing.
   const bool was_empty = chunks_.empty();
+  const bool is_behind =
+      !result->chunks.empty() && result->chunks.back().header.first_offset < result->last_chunk;
   Hold(std::move(result->chunks));
   next_read_->from = result->next;
   next_read_->bytes_max = std::min(2 * next_read_->bytes_max, kReadBytesMax);
   last_chunk_ = std::max(last_chunk_, result->last_chunk);
-  if (chunks_.empty()) return Read();
-  if (was_empty) listener_->OnChunks();
+  const bool has_new_chunks = was_empty && !chunks_.empty();
+  // The log is read while the listener sends these chunks, unless it has not taken the last ones.
+  if (chunks_.empty() || (was_empty && is_behind)) Read();
+  if (has_new_chunks) listener_->OnChunks();
 }
 
 void Subscription::OnRole(const WatchResult::Role* role) {

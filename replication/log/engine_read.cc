@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,8 @@ namespace {
 
 // Maximum number of entries in one plan; a longer read uses several.
 constexpr uint64_t kPlanEntriesMax = 4096;
+// The checksums of so many bytes are computed while the read has left them in the core's cache.
+constexpr size_t kCheckedAtOnceMax = 256 << 10;
 
 std::string Name(raft::GroupId group, raft::Index index) {
   return absl::StrCat("log: group ", group.value(), ": entry ", index.value());
@@ -46,6 +49,15 @@ absl::StatusOr<raft::Entry> Decode(const ReadPlan& plan, raft::Index index,
                                             entry.id.term.value(), ", not ", term->value()));
   }
   return entry;
+}
+
+absl::Status DecodeAll(const ReadPlan& plan, raft::Index first,
+                       const std::vector<base::Bytes>& encoded, std::vector<raft::Entry>* out) {
+  for (size_t i = 0; i < encoded.size(); ++i) {
+    WARREN_ASSIGN_OR_RETURN(raft::Entry entry, Decode(plan, first + i, encoded[i]));
+    out->push_back(std::move(entry));
+  }
+  return absl::OkStatus();
 }
 
 const raft::Entry* FindRecent(const GroupState& group, raft::Index index) {
@@ -212,13 +224,17 @@ absl::Status LogEngine::Impl::ReadStore(const ReadPlan& plan, const ReadStretch&
 
 absl::Status LogEngine::Impl::ReadEntryFile(const ReadPlan& plan, const ReadStretch& stretch,
                                             size_t bytes_max, std::vector<raft::Entry>* out) const {
-  WARREN_ASSIGN_OR_RETURN(const std::vector<base::Bytes> encoded,
-                          file_directory_.Read(stretch.file, stretch.first, stretch.last,
-                                               bytes_max - AccountedBytes(*out)));
-  for (size_t i = 0; i < encoded.size(); ++i) {
-    WARREN_ASSIGN_OR_RETURN(raft::Entry entry, Decode(plan, stretch.first + i, encoded[i]),
-                            file_directory_.PathOf(stretch.file));
-    out->push_back(std::move(entry));
+  size_t bytes = AccountedBytes(*out);
+  for (raft::Index index = stretch.first; index <= stretch.last;) {
+    WARREN_ASSIGN_OR_RETURN(const std::vector<base::Bytes> encoded,
+                            file_directory_.Read(stretch.file, index, stretch.last,
+                                                 std::min(bytes_max - bytes, kCheckedAtOnceMax)));
+    WARREN_RETURN_IF_ERROR(DecodeAll(plan, index, encoded, out),
+                           file_directory_.PathOf(stretch.file));
+    for (const raft::Entry& entry : std::span(*out).last(encoded.size()))
+      bytes += raft::AccountedBytes(entry);
+    if (bytes >= bytes_max) break;
+    index = index + encoded.size();
   }
   return absl::OkStatus();
 }
