@@ -13,6 +13,7 @@
 #include "base/status_macros.h"
 #include "base/threads/awaited.h"
 #include "replication/host/shard/create_unless_led.h"
+#include "replication/host/threads/held_output.h"
 #include "replication/log/disk/posix_file_system.h"
 
 namespace warren::replication {
@@ -88,16 +89,34 @@ class Node::Ports final : public ShardPorts {
 
   bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) override {
     Transport* const transport = node_->open_transport_.load(std::memory_order_acquire);
-    if (transport == nullptr || !transport->Queue(to, stream, std::move(message))) return false;
     const std::pair used(to, stream);
     if (std::ranges::find(unflushed_, used) == unflushed_.end()) unflushed_.push_back(used);
-    return true;
+    return transport != nullptr && transport->Queue(to, stream, std::move(message));
   }
-  void FlushPeers() override {
+  bool SendRaft(NodeId to, StreamClass stream, base::BytesChain message, Haste haste) override {
+    if (WaitFor(node_->held_->Hold(to, stream, message, haste))) return true;
+    has_sent_round_ |= haste != Haste::kWithNext;
+    return SendToPeer(to, stream, std::move(message));
+  }
+  bool JoinRound(size_t members) override {
+    const std::optional<base::MonotonicTime> round = node_->held_->JoinRound(members);
+    joined_round_ = base::Earliest({joined_round_, round});
+    return WaitFor(round);
+  }
+  std::optional<base::MonotonicTime> FlushPeers() override {
     if (Transport* const transport = node_->open_transport_.load(std::memory_order_acquire)) {
       for (const auto& [to, stream] : unflushed_) transport->Flush(to, stream);
     }
     unflushed_.clear();
+    if (std::exchange(has_sent_round_, false)) node_->held_->OnFrameSent();
+    if (!holds_until_) return std::nullopt;
+    const base::MonotonicTime now = node_->platform_.clock->Now();
+    // Another shard may have begun the round before this one submitted its write.
+    if (joined_round_ && *joined_round_ <= now) node_->log_->StartRound();
+    joined_round_.reset();
+    const std::optional<base::MonotonicTime> next = node_->held_->ReleaseDue(now);
+    if (!next || *next > *holds_until_) holds_until_.reset();
+    return holds_until_ ? next : std::nullopt;
   }
   size_t message_bytes_max() const override {
     const Transport* const transport = node_->open_transport_.load(std::memory_order_acquire);
@@ -110,9 +129,17 @@ class Node::Ports final : public ShardPorts {
   void SetLogClock(absl::Time zero) override { node_->watch_->SetLogClock(zero); }
 
  private:
+  bool WaitFor(std::optional<base::MonotonicTime> due) {
+    holds_until_ = std::max(holds_until_, due);
+    return due.has_value();
+  }
+
   Node* const node_;
   EntryReader* const reader_;
   std::vector<std::pair<NodeId, StreamClass>> unflushed_;
+  std::optional<base::MonotonicTime> holds_until_;   // All that this shard has added is due then.
+  std::optional<base::MonotonicTime> joined_round_;  // Since the last flush.
+  bool has_sent_round_ = false;                      // The same.
 };
 
 Node::Node(NodeConfig config, NodePlatform platform)
@@ -177,6 +204,7 @@ absl::Status Node::Start() {
     platform_.logger.Error("log.not_whole", {{"why", recovery_.why_not_whole}});
   }
   MakeWatch();
+  MakeHeldOutput();
   WARREN_RETURN_IF_ERROR(StartShards());
   WARREN_RETURN_IF_ERROR(
       RecoverGroups(earlier ? RemovedGroups::Start::kLater : RemovedGroups::Start::kFirst));
@@ -235,6 +263,20 @@ void Node::MakeWatch() {
   watch.log_progress = [this] { return log_->GetProgress(); };
   watch.probe_log = [this] { log_->Probe(); };
   watch_ = std::make_unique<LivenessMonitor>(config_.liveness, std::move(watch));
+}
+
+void Node::MakeHeldOutput() {
+  HeldOutput::Platform held;
+  held.clock = platform_.clock;
+  held.queue = [this](NodeId to, StreamClass stream, base::BytesChain message) {
+    if (Transport* const transport = open_transport_)
+      transport->Queue(to, stream, std::move(message));
+  };
+  held.flush = [this](NodeId to, StreamClass stream) {
+    if (Transport* const transport = open_transport_) transport->Flush(to, stream);
+  };
+  held.start_round = [this] { log_->StartRound(); };
+  held_ = std::make_unique<HeldOutput>(config_.host.round_interval, std::move(held));
 }
 
 absl::Status Node::StartShards() {

@@ -41,6 +41,8 @@
 
 namespace warren::replication {
 
+class HeldOutput;
+
 struct NodeConfig {
   std::string directory;  // Contains all data of this node. Created if missing.
   std::string cluster;    // Nodes only connect to nodes of the same cluster.
@@ -161,6 +163,7 @@ class Node final : public ShardedNode {
   Node(NodeConfig config, NodePlatform platform);
   absl::Status Start();
   void MakeWatch();
+  void MakeHeldOutput();
   absl::Status StartShards();
   absl::Status RecoverGroups(RemovedGroups::Start start);
   void Stop();
@@ -181,7 +184,8 @@ class Node final : public ShardedNode {
   RemovedGroups removed_groups_{HostBug::kNone};
   std::vector<std::unique_ptr<EntryReader>> readers_;
   std::atomic<Transport*> open_transport_ = nullptr;  // transport_, while shards may use it.
-  std::vector<std::unique_ptr<Ports>> ports_;         // One for each shard.
+  std::unique_ptr<HeldOutput> held_;
+  std::vector<std::unique_ptr<Ports>> ports_;  // One for each shard.
   std::vector<std::unique_ptr<ShardThread>> shards_;
   std::unique_ptr<LivenessMonitor> watch_;
   std::unique_ptr<Transport> transport_;

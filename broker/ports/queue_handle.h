@@ -115,7 +115,7 @@ class QueueHandle {
   virtual bool Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage&& message,
                        base::BytesChain&& content) = 0;
   // Call after Publish() has accepted a message that may wait briefly for further ones.
-  virtual void LetWait() {}
+  virtual void LetWait(replication::WaitPlace /*place*/) {}
   // Starts a batch: messages until EndBatch() are published as one log entry, if they fit, so a
   // crash loses all of them or none. Returns false if the queue has no room; OnRoom() follows.
   // Within a batch, Publish() always has room.

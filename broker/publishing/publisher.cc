@@ -323,6 +323,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
     } else {
       confirm_time_.Begin(ticket.value(), platform.now, &platform.latencies->confirm);
       pace_.OnPublished(platform.now);
+      if (queues > 1) pace_.ForgetPause();
     }
   }
   SendCopies(topology, {routed.copies.data(), routed.copies.size()}, ticket);

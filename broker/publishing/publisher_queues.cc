@@ -82,7 +82,11 @@ bool Publisher::SendTo(const QueuePointer& queue, PublishTicket ticket, queue::N
   // NOLINTNEXTLINE(bugprone-use-after-move)
   if (!to.handle->Publish(this, ticket, std::move(message), std::move(content))) return false;
   ++to.unresolved;
-  if (wants_outcome && pace_.IsSteady()) to.handle->LetWait();
+  if (wants_outcome && pace_.IsSteady()) {
+    to.handle->LetWait(replication::WaitPlace::kSession);
+  } else if (wants_outcome && pace_.HasPaused()) {
+    to.handle->LetWait(replication::WaitPlace::kLeader);
+  }
   return true;
 }
 
@@ -181,6 +185,7 @@ void Publisher::SendCommitted() {
       batches.emplace(queue->group, handle);
     }
   }
+  pace_.ForgetPause();
   for (const OutgoingMessage& each : std::exchange(commit_->messages, {})) {
     for (const QueuePointer& queue : each.to) {
       queue::NewMessage message = each.message;
@@ -255,7 +260,7 @@ void Publisher::SendConfirms(Confirms::SendFn ack, Confirms::SendFn nack) {
     };
   };
   const Confirms::Sent sent = confirms_.SendResults(timed(ack), timed(nack));
-  if (sent.acknowledged + sent.refused > 0) pace_.OnConfirmed(confirms_.undecided());
+  if (sent.acknowledged + sent.refused > 0) pace_.OnConfirmed(confirms_.undecided(), platform.now);
   sender_.counters->confirmed += sent.acknowledged;
   sender_.counters->refused += sent.refused;
 }

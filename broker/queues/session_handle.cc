@@ -160,9 +160,9 @@ bool SessionHandle::Publish(QueuePublisher* publisher, PublishTicket ticket,
 }
 
 // A queue in memory has no writes to save.
-void SessionHandle::LetWait() {
+void SessionHandle::LetWait(replication::WaitPlace place) {
   const bool is_on_disk = queue_->durability() == replication::Durability::kOnDisk;
-  if (session_ != nullptr && is_on_disk) session_->LetWait();
+  if (session_ != nullptr && is_on_disk) session_->LetWait(place);
 }
 
 void SessionHandle::NoRoomFor(QueuePublisher* publisher) {

@@ -47,7 +47,7 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
 
   bool Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage&& message,
                base::BytesChain&& content) override;
-  void LetWait() override;
+  void LetWait(replication::WaitPlace place) override;
   bool BeginBatch(QueuePublisher* publisher) override;
   void EndBatch() override;
   void Forget(QueuePublisher* publisher) override;

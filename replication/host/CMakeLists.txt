@@ -33,7 +33,9 @@ warren_library(
     shard/shard_groups.cc
     shard/shard_items.cc
     shard/shard_send.cc
+    threads/held_output.cc
     threads/shard_thread.cc
+    threads/shared_rounds.cc
     threads/liveness_monitor.cc
     threads/machine_clock.cc
     group/write_queue.cc
@@ -64,7 +66,9 @@ warren_test(
     identity_test.cc
     shard/group_request_client_test.cc
     group/log_clock_test.cc
+    threads/held_output_test.cc
     threads/machine_clock_test.cc
+    threads/shared_rounds_test.cc
     shard/shard_clock_test.cc
     shard/shard_test.cc
     threads/liveness_monitor_test.cc

@@ -60,6 +60,10 @@ struct HostConfig {
   uint32_t elections_burst = 50;
   uint32_t elections_per_second = 1'000;
 
+  // On a busy node, entries that may wait are written and sent together: at the next multiple of
+  // this interval, or of three times this interval if they have replicas. Zero: nothing waits.
+  absl::Duration round_interval = absl::ZeroDuration();
+
   // Capacity of a shard's mailbox in items. If it is full, messages from peers are dropped and
   // calls are refused.
   size_t mailbox_items_max = 65'536;

@@ -43,6 +43,8 @@ struct Write {
   // Complete the write when it is in memory. For data that may be lost in a power failure; it is
   // written together with later data.
   bool may_be_lost = false;
+  // Do not start a round for this write. It goes with the next one, which the caller must ensure.
+  bool may_wait = false;
   // Refuse the write while the disk is nearly full. False for writes that free space.
   bool brings_load = false;
   // Accept the write although the queue is full, up to twice its limit. For small writes that work

@@ -175,10 +175,13 @@ absl::Status ThreadedLog::Destroy(raft::GroupId group, raft::WriteTicket ticket)
 }
 
 absl::Status ThreadedLog::Submit(Write&& write) {
+  const bool may_wait = write.may_wait;
   absl::Status status = engine_->Submit(std::move(write));
-  if (status.ok()) threads_->OnSubmitted();
+  if (status.ok() && !may_wait) threads_->OnSubmitted();
   return status;
 }
+
+void ThreadedLog::StartRound() { threads_->OnSubmitted(); }
 
 absl::StatusOr<std::vector<raft::Entry>> ThreadedLog::Read(raft::GroupId group, raft::Index first,
                                                            raft::Index last, size_t bytes_max) {

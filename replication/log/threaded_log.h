@@ -38,7 +38,8 @@ class ThreadedLog final : public LogStore {
   DiskSpace GetDiskSpace() const override { return engine_->GetDiskSpace(); }
   void WantDiskSpace(bool wanted) override;
   LogProgress GetProgress() { return engine_->GetProgress(); }
-  void Probe();  // See LogEngine::Probe().
+  void StartRound();  // For writes with `may_wait`.
+  void Probe();       // See LogEngine::Probe().
 
   // Writes everything that was submitted, seals the log, and ends the threads. Nothing may be
   // submitted afterwards.

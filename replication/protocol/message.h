@@ -30,6 +30,8 @@ struct SessionCommand {
   SessionNumber number;  // 0: AttachSession or DetachSession, which are not numbered.
   // The command was sent before. It may have been executed; the session needs its outcome.
   bool again = false;
+  // The leader may delay it for a round that its groups share. Requires: kProtocolSharedRounds.
+  bool may_wait = false;
   ShardNo shard = 0;  // The sender's shard that receives the outcome.
   SealedPayload payload;
   friend bool operator==(const SessionCommand&, const SessionCommand&) = default;

@@ -23,7 +23,7 @@ void Fields(Io& io, For<Io, SessionCommand>& command) {
   io.LongName(command.session);
   io.Place(command.epoch);
   io.Place(command.number);
-  io.Flags(command.again);
+  io.Flags(command.again, command.may_wait);
   io.Small(command.shard);
   io.Fixed32(command.payload.crc);
   io.Rest(command.payload.bytes);

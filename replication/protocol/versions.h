@@ -9,7 +9,7 @@ namespace warren::replication {
 // nodes and everything within them, such as log entries and snapshots. The nodes of a cluster write
 // the latest version that all of them support. See docs/formats/peer_frames.md.
 inline constexpr uint32_t kProtocolMin = 1;
-inline constexpr uint32_t kProtocolMax = 12;
+inline constexpr uint32_t kProtocolMax = 13;
 inline constexpr uint32_t kProtocolCompressingStates = 2;
 inline constexpr uint32_t kProtocolLinkConsumers = 3;
 inline constexpr uint32_t kProtocolListingLostQueues = 4;
@@ -26,5 +26,7 @@ inline constexpr uint32_t kProtocolTenants = 10;
 inline constexpr uint32_t kProtocolBalances = 11;
 // The messages of queues and streams have eras: queue/machine/eras.h.
 inline constexpr uint32_t kProtocolEras = 12;
+// A command of a session can wait for a shared round.
+inline constexpr uint32_t kProtocolSharedRounds = 13;
 
 }  // namespace warren::replication

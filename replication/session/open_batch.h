@@ -1,6 +1,7 @@
 // OpenBatch: the messages that a session collects for its next command.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -33,6 +34,9 @@ class OpenBatch {
     due_ = now + (interval - now.SinceZero() % interval);
   }
   bool MayWait() const { return due_ && waiting_ == size(); }
+  // The same for a wait at the leader, instead of in this batch.
+  void LetWaitAtLeader() { waiting_at_leader_ = std::min(waiting_at_leader_ + 1, size()); }
+  bool MayWaitAtLeader() const { return waiting_at_leader_ == size(); }
 
   // Returns the entry with all messages, and begins the next batch.
   SealedPayload Seal(const queue::Stamp& stamp) {
@@ -44,7 +48,7 @@ class OpenBatch {
   void Clear() {
     publish().messages.clear();
     contents_.clear();
-    bytes_ = waiting_ = 0;
+    bytes_ = waiting_ = waiting_at_leader_ = 0;
     due_.reset();
   }
 
@@ -55,6 +59,7 @@ class OpenBatch {
   std::vector<base::BytesChain> contents_;  // One for each message.
   size_t bytes_ = 0;
   size_t waiting_ = 0;
+  size_t waiting_at_leader_ = 0;
   std::optional<base::MonotonicTime> due_;
 };
 

@@ -18,6 +18,7 @@ struct UnresolvedCommand {
   uint32_t messages = 0;  // 0 if the command is not a publish.
   uint64_t first_message = 0;
   size_t bytes = 0;  // Size of the contents.
+  bool may_wait = false;
   bool answered = false;
   // For a Settle:
   std::vector<queue::Settlement> settled;

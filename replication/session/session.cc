@@ -15,6 +15,16 @@ constexpr size_t kBatchBytesMax = size_t{8} << 20;
 // A settlement is delayed by at most this part of its consumer's timeout.
 constexpr int kDelaysPerTimeoutMin = 100;
 
+// A publish that the leader may hold must not hold up the messages of other publishers.
+bool IsOnlyOpenPublishHeld(PendingCommands& commands) {
+  if (commands.open_publishes() != 1) return false;
+  for (SessionNumber number = commands.first(); number < commands.next(); number = number + 1) {
+    const UnresolvedCommand& command = *commands.Find(number);
+    if (command.IsPublish() && !command.answered) return command.may_wait;
+  }
+  return false;
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(readability-function-size): six independent arguments.
@@ -52,7 +62,8 @@ PublishId Session::Impl::Publish(queue::NewMessage&& message, base::BytesChain&&
   return id;
 }
 
-void Session::Impl::LetWait() {
+void Session::Impl::LetWait(WaitPlace place) {
+  if (place == WaitPlace::kLeader) return batch_.LetWaitAtLeader();
   const absl::Duration interval = config_.batch_interval;
   if (interval > absl::ZeroDuration() && batch_.LetWait()) batch_.SetDue(host_->Now(), interval);
 }
@@ -85,6 +96,7 @@ void Session::Impl::SealBatch() {
   command.messages = static_cast<uint32_t>(batch_.size());
   command.first_message = window_.last().value() - command.messages + 1;
   command.bytes = batch_.bytes();
+  command.may_wait = batch_.MayWaitAtLeader();
   command.payload = batch_.Seal(NextStamp());
   commands_.Push(std::move(command));
 }
@@ -197,10 +209,11 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
     settles_.due.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
     settles_.due = host_->Now() + config_.settle_delay;
-    // Shares the round of the node's waiting batches.
+    // All sessions of the node share one round in each delay, at the times of its waiting batches.
     const absl::Duration interval = config_.batch_interval;
-    if (interval > absl::ZeroDuration() && 2 * interval <= config_.settle_delay) {
-      settles_.due = *settles_.due - settles_.due->SinceZero() % interval;
+    if (interval > absl::ZeroDuration() && interval <= config_.settle_delay) {
+      const absl::Duration step = absl::Floor(config_.settle_delay, interval);
+      settles_.due = *settles_.due - settles_.due->SinceZero() % step;
     }
   }
   return held_all;
@@ -268,7 +281,9 @@ void Session::Impl::Flush() {
   // Before the batch, so that its confirms imply that the queue has executed the settlements.
   if (std::exchange(settles_.are_wanted, false)) SealSettles();
   const bool is_full = batch_.bytes() >= config_.batch_bytes_max;
-  if ((commands_.open_publishes() == 0 && !BatchWaits()) || is_full) SealBatch();
+  const bool has_turn = commands_.open_publishes() == 0 ||
+                        (!batch_.MayWaitAtLeader() && IsOnlyOpenPublishHeld(commands_));
+  if ((has_turn && !BatchWaits()) || is_full) SealBatch();
   if (!settles_.list.empty() && commands_.open_settles() == 0 && AreSettlesDue()) SealSettles();
   if (IsClosing()) {
     SealBatch();
@@ -317,6 +332,7 @@ void Session::Impl::SendOne(SessionNumber number, UnresolvedCommand& command) {
                              .epoch = epoch_,
                              .number = number,
                              .again = number <= attachment_.began_at,
+                             .may_wait = command.may_wait,
                              .shard = host_->shard(),
                              .payload = command.payload});
 }
@@ -364,7 +380,7 @@ PublishId Session::Publish(queue::NewMessage&& message, base::BytesChain&& conte
   Touch();
   return impl_->Publish(std::move(message), std::move(content));
 }
-void Session::LetWait() { impl_->LetWait(); }
+void Session::LetWait(WaitPlace place) { impl_->LetWait(place); }
 bool Session::BeginBatch() {
   Touch();
   return impl_->BeginBatch();

@@ -32,9 +32,10 @@ struct SessionConfig {
   uint32_t unresolved_messages_max = 1 << 16;
   uint32_t settlements_max = 4096;  // Maximum number in one command. 1 .. queue::kSettlementsMax
   // How long settlements may wait for further settlements or other commands. Each command costs a
-  // write on all members, and no client waits for the outcome of a settlement.
+  // write on all members, and no client waits for the outcome of a settlement. With a
+  // batch_interval, they leave at the next multiple of this time, in one round for the whole node.
   absl::Duration settle_delay;
-  // Messages for which LetWait() was called are sent at the next multiple of this interval on the
+  // Messages that wait at WaitPlace::kSession are sent at the next multiple of this interval on the
   // node's clock, so that all sessions of the node share one round. Zero: they do not wait.
   absl::Duration batch_interval = absl::ZeroDuration();
   // A batch with this many messages does not wait: its round costs little for each of them.
@@ -48,6 +49,11 @@ struct SessionConfig {
   absl::Duration retry_min = absl::Milliseconds(5);
   absl::Duration retry_max = absl::Seconds(1);  // Maximum of this delay.
   SessionPlantedBug planted_bug = SessionPlantedBug::kNone;
+};
+
+enum class WaitPlace : uint8_t {
+  kSession,  // For further messages of this session; see SessionConfig::batch_interval.
+  kLeader,   // For the entries of other groups; see HostConfig::round_interval.
 };
 
 // Identifies a published message. Consecutive numbers from 1, in the order of Publish().
@@ -182,9 +188,9 @@ class Session {
   // because it is too large, or because the session has ended. Moves the contents out of the
   // arguments only if it accepts them.
   PublishId Publish(queue::NewMessage&& message, base::BytesChain&& content);
-  // Call after Publish() if the message may wait for further ones; see batch_interval. A batch
-  // waits only if all of its messages may.
-  void LetWait();
+  // Call after Publish() if the message may wait for further ones. A batch waits only if all of its
+  // messages may.
+  void LetWait(WaitPlace place);
   // Combines all messages until EndBatch() into one log entry, if they are at most
   // batch_messages_max messages and 8 MiB. Within a batch, only messages that are too large are
   // refused. Returns false if the limits for new messages are reached: wait for OnRoom().

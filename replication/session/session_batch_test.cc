@@ -24,7 +24,7 @@ class SessionBatchTest : public SessionFixture {
   }
   void PublishPatiently(const std::string& body = "a") {
     Publish(body);
-    session_->LetWait();
+    session_->LetWait(WaitPlace::kSession);
     session_->Flush();
   }
   size_t MessagesSent() const {
@@ -45,6 +45,32 @@ TEST_F(SessionBatchTest, MessagesWaitForTheNextMultipleOfTheInterval) {
   PassTime(kInterval / 4);
   EXPECT_EQ(host_.sent.size(), 1u);
   EXPECT_EQ(MessagesSent(), 2u);
+}
+
+TEST_F(SessionBatchTest, MessageThatMayWaitAtTheLeaderIsSentAtOnce) {
+  Publish("a");
+  session_->LetWait(WaitPlace::kLeader);
+  session_->Flush();
+  ASSERT_EQ(host_.sent.size(), 1u);
+  EXPECT_TRUE(host_.sent[0].command.may_wait);
+}
+
+TEST_F(SessionBatchTest, UrgentMessageDoesNotWaitBehindOneThatTheLeaderMayHold) {
+  Publish("a");
+  session_->LetWait(WaitPlace::kLeader);
+  session_->Flush();
+  Publish("b");
+  session_->Flush();
+  EXPECT_EQ(host_.sent.size(), 2u);
+}
+
+TEST_F(SessionBatchTest, BatchWaitsAtTheLeaderOnlyIfAllItsMessagesMay) {
+  Publish("a");
+  session_->LetWait(WaitPlace::kLeader);
+  Publish("b");
+  session_->Flush();
+  ASSERT_EQ(host_.sent.size(), 1u);
+  EXPECT_FALSE(host_.sent[0].command.may_wait);
 }
 
 TEST_F(SessionBatchTest, MessageThatMustNotWaitTakesTheOthersAlong) {

@@ -39,7 +39,7 @@ class Session::Impl {
   // session.cc
   bool CanPublish() const;
   PublishId Publish(queue::NewMessage&& message, base::BytesChain&& content);
-  void LetWait();
+  void LetWait(WaitPlace place);
   bool BeginBatch();
   void EndBatch();
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);

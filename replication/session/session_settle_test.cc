@@ -60,6 +60,19 @@ TEST_F(SessionSettleTest, SettlementsAreDueTogetherWithWaitingBatches) {
   EXPECT_EQ(session_->NextDeadline(), second + absl::Milliseconds(4));
 }
 
+TEST_F(SessionSettleTest, SettlementsAreDueAtAMultipleOfTheirDelay) {
+  SessionConfig config = ConfigWithLongTimeouts();
+  config.settle_delay = absl::Milliseconds(100);
+  config.batch_interval = absl::Milliseconds(2);
+  Open(config);
+  AttachWithConsumer(0);
+  const base::MonotonicTime second = base::MonotonicTime() + absl::Hours(1000);
+  host_.now = second + absl::Milliseconds(77);
+  session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
+  session_->Flush();
+  EXPECT_EQ(session_->NextDeadline(), second + absl::Milliseconds(100));
+}
+
 TEST_F(SessionSettleTest, SettlementsAreSentWithOtherCommands) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);

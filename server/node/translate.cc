@@ -278,6 +278,8 @@ absl::StatusOr<std::vector<shovel::StaticShovel>> ShovelsOf(const Config& config
 
 replication::NodeConfig NodeConfigOf(const Config& config) {
   replication::NodeConfig to;
+  // A round must begin well before Raft repeats its entries.
+  to.host.round_interval = std::min(config.storage.batch_interval, absl::Milliseconds(5));
   to.is_id_new = true;  // Formation draws a new id for each empty directory.
   to.directory = config.node.data_dir;
   to.cluster = "warren";

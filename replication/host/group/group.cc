@@ -225,6 +225,8 @@ void Group::OnToLeader(NodeId from, SessionMessage message) {
     return Send(from, request->shard, NotReadyReply(*request, leader()));
   }
   ports_->Touch(id_);
+  const auto* const command = std::get_if<SessionCommand>(&message);
+  lead_.OnMessage(command != nullptr && command->may_wait);
   if (request != nullptr &&
       (!request->ticket.IsNone() || std::holds_alternative<GetTicket>(request->what))) {
     return OnTicketRequest(from, std::move(*request));
@@ -271,12 +273,16 @@ void Group::Tick() {
   if (!IsRunning()) return;
   const bool idle = core_->role().role == raft::Role::kLeader && writes_.empty();
   if (base::IsPlanted<HostBug::kLastCommitNeverSent>(bug_) && idle) return;
-  ports_->Touch(id_);
   const base::MonotonicTime now = ports_->clock().Now();
   TickElections(now);
   WatchMembers(now);
   RepeatEagerCampaign();
   EndLateSnapshots(now);
+  // Most ticks only count the time until the last commit is announced.
+  const bool only_counts = !leader().IsNone() && !core_->HasOutput() && core_->WantsTick() &&
+                           repair_.fetcher() == nullptr && promotions_.learners().empty() &&
+                           lag_ == nullptr && serving_.empty();
+  if (!only_counts) ports_->Touch(id_);
 }
 
 void Group::EndLateSnapshots(base::MonotonicTime now) {

@@ -319,9 +319,10 @@ class Group final : public GroupHandle {
   void Leave();
   void Perform(raft::Output& output);
   void OnRole(const raft::RoleState& role);
-  void Store(raft::Output& output);
+  void Store(raft::Output& output, Haste haste);
   std::vector<std::vector<raft::Entry>> CutToSize(std::vector<raft::Entry> entries) const;
-  void Post(raft::Message& message);
+  void Post(raft::Message& message, Haste haste = Haste::kNow);
+  Haste HasteOf(const raft::Message& message, Haste of_entries) const;
   void Apply(std::span<const raft::Entry> entries);
   absl::Status ApplyToMachine(const raft::Entry& entry);
   void ApplyConfig(const raft::Entry& entry);

@@ -72,8 +72,11 @@ void Group::Leave() {
 
 void Group::Perform(raft::Output& output) {
   if (output.role.has_value()) OnRole(*output.role);
-  Store(output);
-  for (raft::Message& message : output.send_now) Post(message);
+  const bool waits = !output.append.empty() && lead_.TakeMayWait() && lead_.serves() &&
+                     ports_->JoinRound(core_->membership().voters.size());
+  const Haste haste = waits ? Haste::kWithRound : Haste::kNow;
+  Store(output, haste);
+  for (raft::Message& message : output.send_now) Post(message, HasteOf(message, haste));
   for (const raft::LoadRequest& load : output.loads) {
     const uint64_t number = reads_.NextNumber();
     reads_.Add(number, load);
@@ -94,7 +97,7 @@ void Group::OnRole(const raft::RoleState& role) {
 
 // ---- Duty 1: write to the log, in the order of the outputs
 
-void Group::Store(raft::Output& output) {
+void Group::Store(raft::Output& output, Haste haste) {
   // The commit index is usually stored only with later entries. After a restart, this member would
   // then use the former members again, and might need the vote of one that is gone.
   const bool changes_members =
@@ -122,6 +125,7 @@ void Group::Store(raft::Output& output) {
   output.append.clear();
   pending.write.ticket = output.ticket;
   pending.write.may_be_lost = !output.must_sync && !changes_members;
+  pending.write.may_wait = haste == Haste::kWithRound && !writes_.IsStuck();
   pending.must_store = output.must_store;
   pending.writes = output.must_store || changes_members;
   if (output.install.has_value()) {
@@ -199,7 +203,7 @@ void Group::Release() {
       if (message.to == self()) {
         Step(raft::Received{message});
       } else {
-        Post(message);
+        Post(message, write.writes ? Haste::kNow : HasteOf(message, Haste::kNow));
       }
     }
     if (write.must_store) Step(raft::Stored{write.write.ticket});
@@ -222,12 +226,22 @@ void Group::FinishInstall(const PendingWrite& write) {
 
 // ---- Duty 2: send messages that need not wait
 
-void Group::Post(raft::Message& message) {
+// No client waits for the announcement of the last commit, or for its answer, unless consumers read
+// from followers.
+Haste Group::HasteOf(const raft::Message& message, Haste of_entries) const {
+  const bool is_append = message.type == raft::MessageType::kAppend;
+  if (is_append && !message.entries.empty()) return of_entries;
+  const bool is_answer = message.type == raft::MessageType::kAppendResponse && !message.reject;
+  const bool is_about_commit = (is_append || is_answer) && message.index == message.commit;
+  return is_about_commit && !traits_.announces_commits ? Haste::kWithNext : Haste::kNow;
+}
+
+void Group::Post(raft::Message& message, Haste haste) {
   const NodeId to = message.to;
   const bool snapshot = message.type == raft::MessageType::kSnapshot;
   const bool append = message.type == raft::MessageType::kAppend && !message.entries.empty();
   // The timeout of a snapshot would grow for as long as the member's disk hangs.
-  const bool sent = !(snapshot && Avoids(to)) && ports_->SendRaft(id_, message);
+  const bool sent = !(snapshot && Avoids(to)) && ports_->SendRaft(id_, message, haste);
   if (snapshot && sent) {
     sent_snapshots_.Add(to, ports_->clock().Now());
   } else if (snapshot) {

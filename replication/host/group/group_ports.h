@@ -14,6 +14,7 @@
 #include "raft/output.h"
 #include "replication/host/group/fetch_message.h"
 #include "replication/host/group/fetch_rate_limiter.h"
+#include "replication/host/haste.h"
 #include "replication/liveness/connectivity.h"
 #include "replication/log/log_store.h"
 #include "replication/protocol/message.h"
@@ -62,7 +63,9 @@ class GroupPorts {
   virtual base::Logger LoggerOf(GroupId group) const = 0;
 
   // Moves the contents out of `message`. Returns false if the message was dropped immediately.
-  virtual bool SendRaft(GroupId group, raft::Message& message) = 0;
+  virtual bool SendRaft(GroupId group, raft::Message& message, Haste haste) = 0;
+  // Returns true if the node will soon start a round that the group's new entries can wait for.
+  virtual bool JoinRound(size_t members) = 0;
   virtual void SendFetch(NodeId to, GroupId group, const FetchRequest& request) = 0;
   virtual void SendFetched(NodeId to, GroupId group, const FetchAnswer& answer) = 0;
   virtual void SendToSession(NodeId to, ShardNo shard, GroupId group, SessionMessage message) = 0;

@@ -1,6 +1,7 @@
 // Leadership: the term in which a replica leads, as its machine sees it.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "absl/time/time.h"
@@ -38,6 +39,10 @@ class Leadership {
   }
   bool StopServing() { return std::exchange(serves_, false); }  // Returns whether it served.
 
+  // The next entries may wait for a shared round if all messages since the last ones allow it.
+  void OnMessage(bool may_wait) { may_wait_ = may_wait && may_wait_.value_or(true); }
+  bool TakeMayWait() { return std::exchange(may_wait_, std::nullopt).value_or(false); }
+
   // One proposal at a time is measured.
   void OnProposed(raft::Index index, base::MonotonicTime now) {
     if (timed_ != raft::Index()) return;
@@ -58,6 +63,7 @@ class Leadership {
   raft::Index timed_;  // 0: none.
   base::MonotonicTime proposed_at_;
   absl::Duration commit_time_;
+  std::optional<bool> may_wait_;
   bool serves_ = false;
 };
 

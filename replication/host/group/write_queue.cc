@@ -54,7 +54,10 @@ absl::Status WriteQueue::Submit(log::LogStore& log) {
     if (item.write.writes) {
       const raft::WriteTicket ticket = item.write.write.ticket;
       const absl::Status taken = log.Submit(std::move(item.write.write));
-      if (absl::IsResourceExhausted(taken)) break;
+      if (absl::IsResourceExhausted(taken)) {
+        item.write.write.may_wait = false;  // Its round may have begun before the next attempt.
+        break;
+      }
       if (!taken.ok()) return taken;
       item.write.write = log::Write();
       item.write.write.ticket = ticket;

@@ -19,6 +19,7 @@
 #include "base/logging/logger.h"
 #include "replication/host/config.h"
 #include "replication/host/group/group.h"
+#include "replication/host/haste.h"
 #include "replication/host/removed_groups.h"
 #include "replication/host/shard/append_timer.h"
 #include "replication/host/shard/election_rate_limiter.h"
@@ -42,8 +43,14 @@ class ShardPorts {
   virtual ~ShardPorts() = default;
   // Returns false if the message was dropped. It may wait for FlushPeers().
   virtual bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) = 0;
+  // The same for a message of Raft, which may wait longer.
+  virtual bool SendRaft(NodeId to, StreamClass stream, base::BytesChain message, Haste /*haste*/) {
+    return SendToPeer(to, stream, std::move(message));
+  }
+  virtual bool JoinRound(size_t /*members*/) { return false; }  // See GroupPorts.
   // The shard's owner calls this before it waits, so that the messages of a pass share one frame.
-  virtual void FlushPeers() {}
+  // Returns when it must be called again, if anything still waits.
+  virtual std::optional<base::MonotonicTime> FlushPeers() { return std::nullopt; }
   // Returns the size of the largest message that SendToPeer() can ever accept.
   virtual size_t message_bytes_max() const = 0;
   // `shard` is another shard of this node.
@@ -242,7 +249,8 @@ class Shard final : public GroupPorts, public SessionHost {
   }
   log::LogStore& log() override { return *platform_.log; }
   base::Logger LoggerOf(GroupId group) const override { return label_(platform_.logger, group); }
-  bool SendRaft(GroupId group, raft::Message& message) override;
+  bool SendRaft(GroupId group, raft::Message& message, Haste haste) override;
+  bool JoinRound(size_t members) override { return platform_.ports->JoinRound(members); }
   void SendFetch(NodeId to, GroupId group, const FetchRequest& request) override;
   void SendFetched(NodeId to, GroupId group, const FetchAnswer& answer) override;
   void SendToSession(NodeId to, ShardNo shard, GroupId group, SessionMessage message) override;

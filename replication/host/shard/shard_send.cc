@@ -95,11 +95,14 @@ bool Shard::SendNote(NodeId to, ShardNo shard, base::BytesChain note) {
   return SendEnvelope(to, EnvelopeKind::kNote, GroupId(), shard, std::move(note));
 }
 
-bool Shard::SendRaft(GroupId group, raft::Message& message) {
-  append_timer_.OnSent(group, message);
+bool Shard::SendRaft(GroupId group, raft::Message& message, Haste haste) {
+  if (haste == Haste::kNow) append_timer_.OnSent(group, message);
   base::BytesChain bytes = Wrap(EnvelopeKind::kRaft, group, 0, raft::EncodeMessage(group, message));
-  return Fits(message.to, group, bytes) &&
-         Transmit(message.to, StreamOf(message), std::move(bytes));
+  if (!Fits(message.to, group, bytes)) return false;
+  return relay_.Send(message.to, StreamOf(message), std::move(bytes),
+                     [&](NodeId to, StreamClass stream, base::BytesChain each) {
+                       return platform_.ports->SendRaft(to, stream, std::move(each), haste);
+                     });
 }
 
 void Shard::SendFetch(NodeId to, GroupId group, const FetchRequest& request) {
@@ -115,6 +118,8 @@ void Shard::SendFetched(NodeId to, GroupId group, const FetchAnswer& answer) {
 // From a session to a member of a group.
 void Shard::Send(NodeId to, GroupId group, SessionMessage message) {
   if (to != self()) {
+    if (auto* const command = std::get_if<SessionCommand>(&message))
+      command->may_wait = command->may_wait && protocol_ >= kProtocolSharedRounds;
     SendEnvelope(to, EnvelopeKind::kToLeader, group, 0, EncodeSessionMessage(message));
     return;
   }

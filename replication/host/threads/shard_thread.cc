@@ -58,8 +58,9 @@ void ShardThread::Loop() {
     progress_.fetch_add(1, std::memory_order_relaxed);
     if (last) return;
     if (waiter_ != nullptr) waiter_->BeforeWait();
-    ports_->FlushPeers();
-    const std::optional<base::MonotonicTime> wakeup = shard_.NextWakeup();
+    const std::optional<base::MonotonicTime> flush_at = ports_->FlushPeers();
+    const std::optional<base::MonotonicTime> wakeup =
+        base::Earliest({flush_at, shard_.NextWakeup()});
     absl::Duration wait = kIdleMax;
     if (wakeup.has_value()) wait = std::min(wait, *wakeup - shard_.Now());
     if (waiter_ != nullptr) {

@@ -58,10 +58,12 @@ void AddStorageKeys(Keys* keys) {
   keys->back().default_text = "twice warren.storage.segment_size";
   keys->push_back(DurationKey(
       {"warren.storage.batch_interval", kStorage,
-       "Messages of steady publishers are collected for up to this time, and then written "
-       "together. A longer time saves CPU and adds latency; 0 disables it. A publisher that always "
-       "waits "
-       "for each confirm is never delayed."},
+       "Messages are written together if that does not slow down their publishers. Those of a "
+       "steady "
+       "publisher wait for up to this time. On a busy node, so do those that follow a pause, or "
+       "for three times as long if their queue has replicas, but at most 15 ms. A longer time "
+       "saves CPU and adds "
+       "latency; 0 disables it."},
       place(&StorageSettings::batch_interval), {.max = absl::Milliseconds(100)}));
 }
 
