@@ -386,6 +386,30 @@ TEST(NodeTest, OperatorEndsADeadlockOfAmnesiacs) {
   EXPECT_THAT(cluster.Ready(3, kGroup), ::warren::testing::IsOkAndHolds(100u));
 }
 
+// Node 3 stays an amnesiac, because node 5 never answers it.
+TEST(NodeTest, OperatorCanHelpALeaderThatNeedsAnAmnesiac) {
+  TestCluster cluster(5);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(1, kGroup));
+  for (const uint64_t node : {3u, 5u}) cluster.Stop(node);
+  cluster.LoseLog(3);
+  cluster.Start(3);
+  ASSERT_EQ(cluster.Publish(3, kGroup, 100).confirmed, 100u);
+  cluster.Stop(4);
+  queue::QueueConfig limited;
+  limited.max_length = 1000;
+  EXPECT_THAT(cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), limited,
+                                      {.timeout = absl::Seconds(2)}),
+              StatusIs(absl::StatusCode::kDeadlineExceeded));
+  size_t resumed = 0;
+  ASSERT_TRUE(TestCluster::Await([&] {
+    cluster[3].Do(cluster[3].ShardOfGroup(GroupId(kGroup)),
+                  [&resumed](Shard& shard) { resumed = shard.ResumeVoting(); });
+    return resumed > 0;
+  })) << cluster.Describe(kGroup);
+  EXPECT_THAT(cluster.Ready(3, kGroup), ::warren::testing::IsOkAndHolds(100u));
+}
+
 TEST(NodeTest, RemovedQueueStaysRemoved) {
   TestCluster cluster(3);
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());

@@ -87,6 +87,20 @@ TEST(RaftAmnesiaTest, AmnesiacDoesNotCountForTheQuorumCheck) {
   EXPECT_EQ(cluster.Leader(), 0u);
 }
 
+// It may have forgotten the term of a later leader.
+TEST(RaftAmnesiaTest, AmnesiacCountsForACommitOnlyAfterItsCure) {
+  RaftMember leader(GroupConfig(), {});
+  leader.BecomeLeader();
+  Message ack = MakeAck({.from = 2}, 1);
+  ack.amnesiac = true;
+  leader.Receive(ack);
+  leader.Run();
+  EXPECT_EQ(leader.core().commit(), Index());
+  leader.Receive(MakeAck({.from = 2}, 1));
+  leader.Run();
+  EXPECT_EQ(leader.core().commit(), Index(1));
+}
+
 TEST(RaftAmnesiaTest, AmnesiacDoesNotConfirmReads) {
   RaftMember leader(GroupConfig(), {});
   leader.BecomeLeader();

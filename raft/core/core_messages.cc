@@ -97,7 +97,10 @@ StepResult Core::On(const Received& event) {
     OnTermQuery(message);
     return {};
   }
-  if (IsVoteRequest(message.type) && member_->MustNotVote()) return {};
+  if (IsVoteRequest(message.type) && member_->MustNotVote()) {
+    StopFollowing(message.from);
+    return {};
+  }
 
   if (message.term > member_->term) {
     if (IsVoteRequest(message.type) && IgnoresVoteInLease(message)) return {};

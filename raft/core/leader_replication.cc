@@ -234,8 +234,9 @@ void Leader::OnAppendResponse(const Message& message) {
   // Sent before the member reported that it lost part of its log.
   if (message.incarnation < progress.incarnation) return;
   progress.active = true;
-  progress.amnesiac = message.amnesiac;
   progress.known_commit = std::max(progress.known_commit, message.commit);
+  const bool is_cured = std::exchange(progress.amnesiac, message.amnesiac) && !message.amnesiac;
+  if (is_cured) OnProgressed(*peer);  // Its earlier acknowledgements count now.
   if (message.reject) {
     OnRejected(*peer, message);
     return;
@@ -307,7 +308,8 @@ void Leader::OnHeartbeatResponse(const Message& message) {
   if (peer == nullptr) return;
   Progress& progress = peer->progress;
   progress.active = true;
-  progress.amnesiac = message.amnesiac;
+  const bool is_cured = std::exchange(progress.amnesiac, message.amnesiac) && !message.amnesiac;
+  if (is_cured) OnProgressed(*peer);
   progress.Resume();
   if (progress.match() < member_.log.Last().index || progress.state() == ProgressState::kProbe) {
     SendAppend(*peer, SendMode::kEvenIfEmpty);

@@ -53,7 +53,8 @@ Peer* Peers::Find(NodeId id) { return const_cast<Peer*>(std::as_const(*this).Fin
 Index Peers::CommittedIndex(const Membership& membership) const {
   const auto acked = [&](NodeId voter) -> std::optional<Index> {
     const Peer* peer = Find(voter);
-    if (peer == nullptr) return std::nullopt;
+    // An amnesiac may have forgotten the term of a later leader.
+    if (peer == nullptr || peer->progress.amnesiac) return std::nullopt;
     return peer->progress.match();
   };
   if (base::IsPlanted<PlantedBug::kLearnerCounted>(planted_bug_)) {

@@ -1,9 +1,34 @@
 // Group: when a member stands for election.
 #include <cstdint>
+#include <optional>
 
+#include "raft/quorum.h"
 #include "replication/host/group/group.h"
 
 namespace warren::replication {
+namespace {
+
+// Returns whether the leader's entries lack a majority, possibly because amnesiacs do not count.
+// One that is still catching up may be cured afterwards. Under load this is often true for a
+// moment, so each commit restarts the time.
+bool IsBlockedByAmnesiacs(const raft::Core& leader, const raft::NodeSet& reached) {
+  if (leader.commit() == leader.last().index) return false;
+  bool has_amnesiac = false;
+  raft::NodeSet useful;
+  for (const auto& [node, progress] : leader.GetStatus().peers) {
+    has_amnesiac |= progress.amnesiac && !progress.learner;
+    // A node may be reached although its replica has failed.
+    const bool can_help =
+        progress.amnesiac ? progress.match < leader.commit() : progress.match > leader.commit();
+    if (can_help && reached.Contains(node)) useful.Insert(node);
+  }
+  const auto counts = [&useful](NodeId node) { return std::optional<bool>(useful.Contains(node)); };
+  const raft::Membership& members = leader.membership();
+  return has_amnesiac &&
+         raft::JointCountVotes(members.voters, members.outgoing, counts) != raft::VoteResult::kWon;
+}
+
+}  // namespace
 
 void Group::TickElections(base::MonotonicTime now) {
   const raft::Role before = core_->role().role;
@@ -15,11 +40,18 @@ void Group::TickElections(base::MonotonicTime now) {
     Step(raft::Tick{});
     if (before != core_->role().role && before != raft::Role::kLeader) elections_.OnTimeout();
   }
-  if (!leader().IsNone() || !core_->GetStatus().hard_state.amnesiac) {
-    elections_.EndLeaderlessAmnesia();
-  } else if (elections_.CountLeaderlessAmnesia(now)) {
-    Log().Warning("group.cannot_vote");
-  }
+  const bool leads = core_->role().role == raft::Role::kLeader;
+  const bool is_blocked = leads ? IsBlockedByAmnesiacs(*core_, ports_->reached())
+                                : leader().IsNone() && core_->GetStatus().hard_state.amnesiac;
+  if (!is_blocked) return elections_.EndLeaderlessAmnesia();
+  if (!elections_.CountLeaderlessAmnesia(now)) return;
+  if (!leads) return Log().Warning("group.cannot_vote");
+  Log().Warning("group.cannot_commit");
+  // Without a leader, the amnesiacs report the outage, and an operator can let them vote.
+  elections_.EndLeaderlessAmnesia();
+  elections_.ForgetQuorum();
+  Step(raft::QuorumReachable{false});
+  OnReach();
 }
 
 // A candidate with a shorter log cannot win. Start an election immediately instead of waiting until
