@@ -113,6 +113,8 @@ class Recovery {
   // The catalog comes first, because it determines the members of the cluster, and so which nodes
   // may lead queues.
   absl::Status CarryOut(const std::vector<NodeId>& lost, RecoveryPlan* plan) const {
+    // An amnesiac counts as a remaining voter, but waits for the answers of the lost ones.
+    if (!lost.empty()) context_.broker.ResumeVoting();
     const NodeId catalog = plan->CatalogAt();
     if (!catalog.IsNone()) {
       for (const api::GoneOn& row : GoOn(catalog, {broker::kCatalogGroup}, lost)) {
@@ -278,9 +280,10 @@ absl::Status ResumeVoting(const Context& context) {
   const MemberList member_list = context.Nodes();
   for (const MemberList::Node& node : member_list.nodes()) {
     if (node.is_up) continue;
-    return Refuse(absl::StrCat(node.name,
-                               " is down: start it, because it may have more data than the "
-                               "others. If it is permanently lost, use recover_majority"));
+    return Refuse(
+        absl::StrCat(node.name,
+                     " is down: start it, because it may have more data than the "
+                     "others. If it is permanently lost, use recover_majority on this node"));
   }
   if (context.broker.ResumeVoting() == 0) {
     return Refuse(

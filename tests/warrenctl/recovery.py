@@ -257,3 +257,19 @@ class LostNodesReturnTest(WithRecovery):
             node.await_log("cluster.lost_nodes_not_stopped")
             self.await_service(node)
             self.assertEqual(self.severity(node), ["critical"])
+
+
+class DamagedSurvivor(WithRecovery):
+    def test_the_cluster_continues_with_a_node_that_cannot_vote(self):
+        publish(self.a, "q", b"one", **QUORUM)
+        self.nodes.await_votes()
+        self.c.kill()
+        self.b.kill()
+        (watermark,) = pathlib.Path(self.b.data).rglob("watermark*")
+        watermark.unlink()
+        self.b.launch()
+        self.b.await_log("group.cannot_vote")
+        self.recover(self.b, self.c.name)
+        self.await_service(self.a)
+        # The queue's replica may have reached its time limit later than the catalog's.
+        await_that(lambda: self.says(self.b, "resume_voting") and messages(self.a).get("q") == 1, "the queue is back")
