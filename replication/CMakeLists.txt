@@ -25,6 +25,7 @@ warren_test(
     damage_test.cc
     log_time_test.cc
     memory_queue_test.cc
+    node_amnesia_test.cc
     node_rounds_test.cc
     node_test.cc
     node_waiting_test.cc
