@@ -16,7 +16,8 @@ constexpr absl::Duration kRoundTripPerTimeout = absl::Milliseconds(50);
 constexpr int kCommitsPerTransfer = 3;
 constexpr absl::Duration kTransferExtensionMax = absl::Seconds(5);
 
-constexpr absl::Duration kAmnesiaReportedAfter = absl::Seconds(10);
+constexpr absl::Duration kBlockReportedAfter = absl::Seconds(10);
+constexpr uint32_t kDoublingsMax = 6;
 
 }  // namespace
 
@@ -51,10 +52,14 @@ void ElectionTiming::OnTransfer(absl::Duration commit_time, base::MonotonicTime 
   transfer_until_ = now + std::min(commit_time * kCommitsPerTransfer, kTransferExtensionMax);
 }
 
-bool ElectionTiming::CountLeaderlessAmnesia(base::MonotonicTime now) {
-  if (!amnesia_) amnesia_ = LeaderlessAmnesia{.since = now};
-  return now - amnesia_->since >= kAmnesiaReportedAfter &&
-         !std::exchange(amnesia_->is_reported, true);
+bool ElectionTiming::CountBlockedTick(raft::Role role, base::MonotonicTime now) {
+  if (!block_) block_ = Block{.since = now};
+  const bool leads = role == raft::Role::kLeader;
+  if (now - block_->since < kBlockReportedAfter * (leads ? 1 << step_downs_ : 1)) return false;
+  if (!leads) return !std::exchange(block_->is_reported, true);
+  step_downs_ = std::min(step_downs_ + 1, kDoublingsMax);
+  EndBlock();
+  return true;
 }
 
 }  // namespace warren::replication

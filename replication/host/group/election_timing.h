@@ -58,23 +58,27 @@ class ElectionTiming {
   }
   void ForgetQuorum() { has_quorum_.reset(); }
 
-  // Only a leader can end amnesia, and amnesiacs cannot elect one. Call at each tick of an amnesiac
-  // without a leader. Returns true once, when that has lasted long enough for an operator to act.
-  bool CountLeaderlessAmnesia(base::MonotonicTime now);
-  void EndLeaderlessAmnesia() { amnesia_.reset(); }
-  bool NeedsOperator() const { return amnesia_ && amnesia_->is_reported; }
+  // Amnesia blocks an amnesiac without a leader, and a leader that needs an amnesiac for a commit.
+  // Call at each tick of such a replica. Returns true once, when that has lasted too long. A leader
+  // then steps down. It may only have been slow, so it gets twice the time in its next term.
+  bool CountBlockedTick(raft::Role role, base::MonotonicTime now);
+  bool has_stepped_down() const { return step_downs_ > 0; }
+  void ForgetStepDowns() { step_downs_ = 0; }  // The group has no amnesiac any more.
+  void EndBlock() { block_.reset(); }
+  bool NeedsOperator() const { return block_ && block_->is_reported; }
 
  private:
   static constexpr uint32_t kEagerTicks = 10;
   static constexpr uint32_t kEagerInterval = 2;
-  struct LeaderlessAmnesia {
+  struct Block {
     base::MonotonicTime since;
     bool is_reported = false;
   };
 
   ElectionBackOff back_off_;
   base::MonotonicTime transfer_until_;
-  std::optional<LeaderlessAmnesia> amnesia_;
+  std::optional<Block> block_;
+  uint32_t step_downs_ = 0;
   uint32_t skipped_ticks_ = 0;
   uint32_t eager_ticks_ = 0;
   std::optional<bool> has_quorum_;  // The last value passed to the core.

@@ -59,11 +59,23 @@ TEST(ElectionTimingTest, EagerCampaignIsRepeatedUntilALeaderIsKnown) {
 
 TEST(ElectionTimingTest, LeaderlessAmnesiaIsReportedOnceAfterTenSeconds) {
   ElectionTiming timing;
-  EXPECT_FALSE(timing.CountLeaderlessAmnesia(kNow));
+  EXPECT_FALSE(timing.CountBlockedTick(raft::Role::kFollower, kNow));
   EXPECT_FALSE(timing.NeedsOperator());
-  EXPECT_TRUE(timing.CountLeaderlessAmnesia(kNow + absl::Seconds(10)));
-  EXPECT_FALSE(timing.CountLeaderlessAmnesia(kNow + absl::Seconds(20)));
+  EXPECT_TRUE(timing.CountBlockedTick(raft::Role::kFollower, kNow + absl::Seconds(10)));
+  EXPECT_FALSE(timing.CountBlockedTick(raft::Role::kFollower, kNow + absl::Seconds(20)));
   EXPECT_TRUE(timing.NeedsOperator());
+}
+
+TEST(ElectionTimingTest, ALeaderThatHasSteppedDownGetsTwiceTheTime) {
+  ElectionTiming timing;
+  const auto steps_down_at = [&timing](int seconds) {
+    return timing.CountBlockedTick(raft::Role::kLeader, kNow + absl::Seconds(seconds));
+  };
+  EXPECT_FALSE(steps_down_at(0));
+  EXPECT_TRUE(steps_down_at(10));
+  EXPECT_FALSE(steps_down_at(11));
+  EXPECT_FALSE(steps_down_at(30));
+  EXPECT_TRUE(steps_down_at(31));
 }
 
 }  // namespace

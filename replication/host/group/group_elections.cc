@@ -1,4 +1,5 @@
 // Group: when a member stands for election.
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -8,15 +9,19 @@
 namespace warren::replication {
 namespace {
 
+bool HasAmnesiac(const raft::Core& leader) {
+  return std::ranges::any_of(leader.GetStatus().peers, [](const raft::PeerStatus& peer) {
+    return peer.progress.amnesiac && !peer.progress.learner;
+  });
+}
+
 // Returns whether the leader's entries lack a majority, possibly because amnesiacs do not count.
 // One that is still catching up may be cured afterwards. Under load this is often true for a
 // moment, so each commit restarts the time.
 bool IsBlockedByAmnesiacs(const raft::Core& leader, const raft::NodeSet& reached) {
   if (leader.commit() == leader.last().index) return false;
-  bool has_amnesiac = false;
   raft::NodeSet useful;
   for (const auto& [node, progress] : leader.GetStatus().peers) {
-    has_amnesiac |= progress.amnesiac && !progress.learner;
     // A node may be reached although its replica has failed.
     const bool can_help =
         progress.amnesiac ? progress.match < leader.commit() : progress.match > leader.commit();
@@ -24,7 +29,7 @@ bool IsBlockedByAmnesiacs(const raft::Core& leader, const raft::NodeSet& reached
   }
   const auto counts = [&useful](NodeId node) { return std::optional<bool>(useful.Contains(node)); };
   const raft::Membership& members = leader.membership();
-  return has_amnesiac &&
+  return HasAmnesiac(leader) &&
          raft::JointCountVotes(members.voters, members.outgoing, counts) != raft::VoteResult::kWon;
 }
 
@@ -41,14 +46,15 @@ void Group::TickElections(base::MonotonicTime now) {
     if (before != core_->role().role && before != raft::Role::kLeader) elections_.OnTimeout();
   }
   const bool leads = core_->role().role == raft::Role::kLeader;
+  if (elections_.has_stepped_down() && lead_.serves() && !HasAmnesiac(*core_))
+    elections_.ForgetStepDowns();
   const bool is_blocked = leads ? IsBlockedByAmnesiacs(*core_, ports_->reached())
                                 : leader().IsNone() && core_->GetStatus().hard_state.amnesiac;
-  if (!is_blocked) return elections_.EndLeaderlessAmnesia();
-  if (!elections_.CountLeaderlessAmnesia(now)) return;
+  if (!is_blocked) return elections_.EndBlock();
+  if (!elections_.CountBlockedTick(core_->role().role, now)) return;
   if (!leads) return Log().Warning("group.cannot_vote");
   Log().Warning("group.cannot_commit");
   // Without a leader, the amnesiacs report the outage, and an operator can let them vote.
-  elections_.EndLeaderlessAmnesia();
   elections_.ForgetQuorum();
   Step(raft::QuorumReachable{false});
   OnReach();

@@ -111,7 +111,7 @@ void Group::WatchMembers(base::MonotonicTime now) {
 
 bool Group::ResumeVoting() {
   if (!IsRunning() || !elections_.NeedsOperator()) return false;
-  elections_.EndLeaderlessAmnesia();
+  elections_.EndBlock();
   ports_->Touch(id_);
   if (Step(raft::EndAmnesia{}).outcome != raft::Outcome::kDone) return false;
   Log().Warning("group.resumes_voting");

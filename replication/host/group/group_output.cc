@@ -280,7 +280,7 @@ void Group::Apply(std::span<const raft::Entry> entries) {
     if (traits_.tracks_entry_sizes) applied_.sizes().Add(entry.id.index, bytes);
   }
   lead_.OnApplied(applied_.index(), ports_->clock());
-  if (lead_.serves()) elections_.EndLeaderlessAmnesia();
+  if (lead_.serves()) elections_.EndBlock();
   Step(raft::Applied{applied_.index()});
   AnnounceCommit();
 }
