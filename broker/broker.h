@@ -185,8 +185,8 @@ class Broker {
 
   // ---- Recovery after the permanent loss of a majority: majority_recovery.cc
 
-  // Returns this node's replicas whose voters among `remaining` are no majority, and its replicas
-  // of the groups `also`.
+  // Returns this node's replicas whose voters among `remaining` are no majority, those that
+  // cannot vote, and its replicas of the groups `also`.
   std::vector<StrandedMember> ListStranded(const std::vector<replication::NodeId>& remaining,
                                            const std::set<replication::GroupId>& also);
   // Makes this node's replicas the only members of their groups, which may lose data: read
@@ -195,6 +195,7 @@ class Broker {
   std::vector<absl::Status> GoOnAlone(const std::vector<replication::GroupId>& groups);
   // Calls replication::Group::ResumeVoting() for all replicas. Returns how many of them vote again.
   size_t ResumeVoting();
+  void EndAmnesia(replication::GroupId id);  // See replication::Group::EndAmnesia().
   // Removes the lost nodes from the cluster, with the queues that existed only on them.
   absl::Status ForgetLost(const std::vector<replication::NodeId>& lost);
 

@@ -24,6 +24,23 @@ constexpr absl::Duration kLeadTimeout = absl::Seconds(10);
 // Until the node accepts commands for the catalog again.
 constexpr absl::Duration kForgetTimeout = absl::Seconds(20);
 
+StrandedMember StrandedMemberOf(const Group& group, const std::vector<NodeId>& remaining) {
+  StrandedMember member{.group = group.group(),
+                        .last = {},
+                        .is_stranded = IsStranded(group, remaining),
+                        .leads = group.leads(),
+                        .is_empty = group.Members().empty()};
+  const raft::Core* const core = group.core();
+  if (core == nullptr) return member;
+  const raft::Membership& members = core->membership();
+  member.last = core->last();
+  member.is_whole = true;
+  member.is_amnesiac = core->GetStatus().hard_state.amnesiac;
+  member.voters.assign(members.voters.begin(), members.voters.end());
+  member.outgoing_voters.assign(members.outgoing.begin(), members.outgoing.end());
+  return member;
+}
+
 }  // namespace
 
 std::vector<StrandedMember> Broker::ListStranded(const std::vector<NodeId>& remaining,
@@ -32,15 +49,12 @@ std::vector<StrandedMember> Broker::ListStranded(const std::vector<NodeId>& rema
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard& owner) {
       owner.ForEachGroup([&](const Group& group) {
-        const bool is_stranded = IsStranded(group, remaining);
-        // A replica without members was created by a message, and has received nothing yet.
-        if ((!is_stranded && !also.contains(group.group())) || group.Members().empty()) return;
-        const raft::Core* const core = group.core();
-        members.push_back({.group = group.group(),
-                           .last = core == nullptr ? raft::EntryId() : core->last(),
-                           .is_whole = core != nullptr,
-                           .is_stranded = is_stranded,
-                           .leads = group.leads()});
+        StrandedMember member = StrandedMemberOf(group, remaining);
+        const bool is_suspect = member.is_stranded || member.is_amnesiac || !member.is_whole ||
+                                (group.durability() != replication::Durability::kInMemory &&
+                                 !owner.Trusts(group.leader()));
+        if (member.is_empty ? member.is_amnesiac : is_suspect || also.contains(member.group))
+          members.push_back(std::move(member));
       });
     });
   }
@@ -65,7 +79,8 @@ std::vector<absl::Status> Broker::GoOnAlone(const std::vector<GroupId>& groups) 
             ? absl::OkStatus()
             : absl::FailedPreconditionError(
                   has_other_leader
-                      ? "it follows a leader, so it was not changed"
+                      ? "it follows a leader, so it was not changed; if it has none, restart that "
+                        "node and repeat the command"
                       : "its log is damaged, and there is no other member to repair it from"));
   }
   const auto all_lead = [&] {
@@ -90,6 +105,12 @@ size_t Broker::ResumeVoting() {
     node_->Do(shard, [&resumed](Shard& owner) { resumed += owner.ResumeVoting(); });
   }
   return resumed;
+}
+
+void Broker::EndAmnesia(GroupId id) {
+  node_->Do(node_->ShardOfGroup(id), [id](Shard& shard) {
+    if (Group* const group = shard.Find(id)) group->EndAmnesia();
+  });
 }
 
 absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {

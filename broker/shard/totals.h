@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "absl/time/time.h"
 
@@ -138,6 +139,10 @@ struct StrandedMember {
   bool is_whole = false;     // False: the replica still waits for entries from the lost nodes.
   bool is_stranded = false;  // See broker/catalog/stranded.h.
   bool leads = false;
+  bool is_amnesiac = false;
+  bool is_empty = false;  // It was created by a message, and has received nothing yet.
+  std::vector<cluster::NodeId> voters = {};  // Not set unless it is whole.
+  std::vector<cluster::NodeId> outgoing_voters = {};
 };
 
 }  // namespace warren::broker

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
+#include "base/threads/poll.h"
 #include "cluster/catalog/pattern.h"
 #include "operations/membership/recovery_plan.h"
 #include "operations/queues/replicas.h"
@@ -45,6 +46,16 @@ bool HasRunningVoter(const Context& context, const cluster::Queue& queue) {
   return members.ok() && members->front().membership() == "voter";
 }
 
+api::ListStrandedRequest RequestFor(const MemberList& member_list,
+                                    const std::vector<NodeId>& lost) {
+  api::ListStrandedRequest request;
+  for (const NodeId node : lost) request.add_lost(node.value());
+  for (const MemberList::Node& node : member_list.nodes()) {
+    if (!IsAmong(lost, node.record.node)) request.add_remaining(node.record.node.value());
+  }
+  return request;
+}
+
 class Recovery {
  public:
   explicit Recovery(const Context& context) : context_(context) {}
@@ -73,15 +84,11 @@ class Recovery {
   // all replicas of these groups.
   absl::Status MakePlan(const MemberList& member_list, const std::vector<NodeId>& lost,
                         RecoveryPlan* plan) const {
-    api::ListStrandedRequest request;
-    for (const NodeId node : lost) request.add_lost(node.value());
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (!IsAmong(lost, node.record.node)) request.add_remaining(node.record.node.value());
-    }
+    api::ListStrandedRequest request = RequestFor(member_list, lost);
     if (absl::Status asked = AskAll(member_list, request, plan); !asked.ok()) return asked;
     for (const GroupId group : plan->Suspects()) request.add_groups(group.value());
     if (request.groups().empty()) return absl::OkStatus();
-    *plan = RecoveryPlan();
+    *plan = RecoveryPlan(IdsOf<NodeId>(request.remaining()), lost.size());
     return AskAll(member_list, request, plan);
   }
 
@@ -112,9 +119,15 @@ class Recovery {
 
   // The catalog comes first, because it determines the members of the cluster, and so which nodes
   // may lead queues.
-  absl::Status CarryOut(const std::vector<NodeId>& lost, RecoveryPlan* plan) const {
-    // An amnesiac counts as a remaining voter, but waits for the answers of the lost ones.
-    if (!lost.empty()) context_.broker.ResumeVoting();
+  absl::Status CarryOut(const MemberList& member_list, const std::vector<NodeId>& lost,
+                        RecoveryPlan* plan) const {
+    if (const NodeId node = plan->CatalogWaitsFor(); !node.IsNone())
+      return Refuse("the catalog: " + RecoveryPlan::WhyWaiting(member_list.NameOf(node)));
+    RecoveryPlan::Voters voters = plan->VotersToResume();
+    const bool resumes_voters = !voters.empty();
+    RecoveryPlan::Voters of_catalog;
+    of_catalog.insert(voters.extract(broker::kCatalogGroup));
+    WARREN_RETURN_IF_ERROR(Resume(of_catalog, plan));
     const NodeId catalog = plan->CatalogAt();
     if (!catalog.IsNone()) {
       for (const api::GoneOn& row : GoOn(catalog, {broker::kCatalogGroup}, lost)) {
@@ -123,7 +136,7 @@ class Recovery {
       }
     }
     const auto queues = plan->QueuesByNode();
-    if (lost.empty() ? !queues.empty() : catalog.IsNone()) {
+    if (lost.empty() ? !queues.empty() || resumes_voters : catalog.IsNone()) {
       const absl::Status forgotten = context_.broker.ForgetLost(lost);
       if (!forgotten.ok()) return forgotten;
     }
@@ -132,7 +145,48 @@ class Recovery {
         if (!row.error().empty()) plan->Fail(GroupId(row.group()), row.error());
       }
     }
+    // After ForgetLost(), because they may use positions again. A failure shows in the rows.
+    Resume(voters, plan).IgnoreError();
+    AwaitElections(member_list, lost, plan);
     return absl::OkStatus();
+  }
+
+  absl::Status Resume(const RecoveryPlan::Voters& voters, RecoveryPlan* plan) const {
+    std::map<NodeId, api::GoOnAloneRequest> requests;
+    for (const auto& [group, nodes] : voters) {
+      for (const NodeId node : nodes) requests[node].add_resume_voting(group.value());
+    }
+    absl::Status result;
+    for (const auto& [node, request] : requests) {
+      if (node == context_.Self()) {
+        GoOnAlone(context_, request);
+        continue;
+      }
+      const absl::Status status =
+          context_.host.Call(node, "RecoveryAdmin/GoOnAlone", request, kCommandTimeout).status;
+      if (status.ok()) continue;
+      result = Refuse(absl::StrCat(context_.Nodes().NameOf(node), ": ", status.message()));
+      for (const GroupId group : IdsOf<GroupId>(request.resume_voting()))
+        plan->Fail(group, std::string(result.message()));
+    }
+    return result;
+  }
+
+  void AwaitElections(const MemberList& member_list, const std::vector<NodeId>& lost,
+                      RecoveryPlan* plan) const {
+    constexpr absl::Duration kElectionTimeout = absl::Seconds(15);
+    auto waiting = plan->VotersToResume();
+    if (waiting.empty()) return;
+    base::PollUntil({.within = kElectionTimeout, .every = absl::Milliseconds(200)}, [&] {
+      api::ListStrandedRequest request = RequestFor(member_list, lost);
+      for (const auto& [group, nodes] : waiting) request.add_groups(group.value());
+      RecoveryPlan now;
+      AskAll(member_list, request, &now).IgnoreError();  // Such a node is asked again.
+      std::erase_if(waiting, [&now](const auto& each) { return now.HasLeader(each.first); });
+      return waiting.empty();
+    });
+    for (const auto& [group, nodes] : waiting)
+      plan->Fail(group, "it has not elected a leader in time; repeat the command without a node");
   }
 
   std::vector<api::GoneOn> GoOn(NodeId node, const std::vector<GroupId>& groups,
@@ -181,11 +235,21 @@ class Recovery {
     for (const broker::StrandedMember& member : context_.broker.ListStranded(remaining, groups)) {
       api::StrandedGroup& row = rows[member.group];
       if (member.group == broker::kCatalogGroup) row.set_type("catalog");
+      row.set_is_amnesiac(member.is_amnesiac);
+      if (member.is_empty) continue;
       row.mutable_member()->set_last_term(member.last.term.value());
       row.mutable_member()->set_last_index(member.last.index.value());
       row.mutable_member()->set_is_whole(member.is_whole);
       row.mutable_member()->set_is_stranded(member.is_stranded);
       row.mutable_member()->set_leads(member.leads);
+      for (const NodeId voter : member.voters) {
+        row.mutable_member()->add_voters(voter.value());
+        if (IsAmong(remaining, voter) &&
+            std::ranges::count(request.remaining(), voter.value()) == 0)
+          row.mutable_member()->set_has_unnamed_voter(true);
+      }
+      for (const NodeId voter : member.outgoing_voters)
+        row.mutable_member()->add_outgoing_voters(voter.value());
     }
     for (const GroupId group : MovedHereWithoutReplica()) rows[group].set_lacks_replica(true);
     if (!groups.empty()) {
@@ -210,7 +274,7 @@ class Recovery {
       }
     });
     for (const broker::StrandedMember& member : context_.broker.ListStranded({}, moved)) {
-      moved.erase(member.group);
+      if (!member.is_empty) moved.erase(member.group);
     }
     return moved;
   }
@@ -272,7 +336,7 @@ absl::StatusOr<std::vector<api::Recovered>> RecoverMajority(
   WARREN_RETURN_IF_ERROR(recovery.MakePlan(member_list, lost, &plan));
   plan.Select(*names);
   if (!request.for_good()) return plan.Rows(member_list, RecoveryPlan::Stage::kPlanned);
-  WARREN_RETURN_IF_ERROR(recovery.CarryOut(lost, &plan));
+  WARREN_RETURN_IF_ERROR(recovery.CarryOut(member_list, lost, &plan));
   return plan.Rows(member_list, RecoveryPlan::Stage::kDone);
 }
 
@@ -280,10 +344,9 @@ absl::Status ResumeVoting(const Context& context) {
   const MemberList member_list = context.Nodes();
   for (const MemberList::Node& node : member_list.nodes()) {
     if (node.is_up) continue;
-    return Refuse(
-        absl::StrCat(node.name,
-                     " is down: start it, because it may have more data than the "
-                     "others. If it is permanently lost, use recover_majority on this node"));
+    return Refuse(absl::StrCat(node.name,
+                               " is down: start it, because it may have more data than the "
+                               "others. If it is permanently lost, use recover_majority"));
   }
   if (context.broker.ResumeVoting() == 0) {
     return Refuse(
@@ -296,16 +359,12 @@ absl::Status ResumeVoting(const Context& context) {
 std::set<GroupId> FindDependentOn(const Context& context, NodeId lost,
                                   const std::map<GroupId, broker::QueuePointer>& queues) {
   std::set<GroupId> dependent;
-  api::ListStrandedRequest request;
+  const MemberList member_list = context.Nodes();
+  api::ListStrandedRequest request = RequestFor(member_list, {lost});
   for (const auto& [group, queue] : queues) {
     dependent.insert(group);
     request.add_groups(group.value());
   }
-  const MemberList member_list = context.Nodes();
-  for (const MemberList::Node& node : member_list.nodes()) {
-    if (node.record.node != lost) request.add_remaining(node.record.node.value());
-  }
-  request.add_lost(lost.value());
   for (const MemberList::Node& node : member_list.nodes()) {
     std::vector<api::StrandedGroup> rows;
     if (dependent.empty() || !node.is_up ||
@@ -333,6 +392,8 @@ absl::StatusOr<std::vector<api::StrandedGroup>> ListStranded(
 }
 
 std::vector<api::GoneOn> GoOnAlone(const Context& context, const api::GoOnAloneRequest& request) {
+  for (const GroupId group : IdsOf<GroupId>(request.resume_voting()))
+    context.broker.EndAmnesia(group);
   if (request.groups().empty()) return {};
   return Recovery(context).GoOnHere(IdsOf<GroupId>(request.groups()),
                                     IdsOf<NodeId>(request.forget()));

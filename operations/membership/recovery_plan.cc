@@ -1,14 +1,66 @@
 #include "operations/membership/recovery_plan.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
+
+#include "absl/strings/str_cat.h"
 
 #include "broker/catalog/catalog_host.h"
 
 namespace warren::operations {
 
-cluster::NodeId RecoveryPlan::Group::GoesOnAt() const {
-  return best.is_stranded() && !has_leader ? best_at : cluster::NodeId();
+bool RecoveryPlan::CompleteMajority(const Group& group,
+                                    const google::protobuf::RepeatedField<uint64_t>& voters,
+                                    std::vector<cluster::NodeId>* amnesiacs) {
+  int missing = voters.empty() ? 0 : voters.size() / 2 + 1;
+  std::vector<std::pair<std::pair<uint64_t, uint64_t>, cluster::NodeId>> waiting;
+  for (const auto& [node, replica] : group.replicas) {
+    if (!replica.is_whole || std::ranges::count(voters, node.value()) == 0) continue;
+    if (!replica.is_amnesiac || std::ranges::count(*amnesiacs, node) > 0) {
+      --missing;
+    } else {
+      waiting.emplace_back(replica.last, node);
+    }
+  }
+  for (std::ranges::sort(waiting); missing > 0 && !waiting.empty(); --missing, waiting.pop_back())
+    amnesiacs->push_back(waiting.back().second);
+  return missing <= 0;
+}
+
+RecoveryPlan::Remedy RecoveryPlan::RemedyFor(const Group& group) const {
+  if (group.best.is_stranded() && !group.has_leader) return {.goes_on_alone = group.best_at};
+  const auto is_voter = [&group](cluster::NodeId node) {
+    return std::ranges::count(group.view.voters(), node.value()) +
+               std::ranges::count(group.view.outgoing_voters(), node.value()) >
+           0;
+  };
+  const auto is_lost = [this](uint64_t voter) {
+    return std::ranges::count(remaining_, cluster::NodeId(voter)) == 0;
+  };
+  const bool has_lost_voter = std::ranges::any_of(group.view.voters(), is_lost) ||
+                              std::ranges::any_of(group.view.outgoing_voters(), is_lost);
+  if (group.view.has_unnamed_voter()) return {};  // It may return with more.
+  // Such a leader ends the amnesia by itself.
+  if (group.has_leader && !has_lost_voter) return {};
+  std::vector<cluster::NodeId> needed;
+  const bool can_elect = CompleteMajority(group, group.view.voters(), &needed) &&
+                         CompleteMajority(group, group.view.outgoing_voters(), &needed);
+  if (can_elect ? needed.empty() : !has_lost_voter || group.has_leader || group.is_gone) return {};
+  // Such a replica may be the only one with the latest entries.
+  const auto fetching =
+      std::ranges::find_if(group.replicas, [](const auto& each) { return !each.second.is_whole; });
+  if (fetching != group.replicas.end() && !group.has_leader) return {.waits_for = fetching->first};
+  if (!can_elect) return {.goes_on_alone = group.best_at};  // A voter has no replica.
+  if (!has_lost_voter && !has_lost_nodes_) return {.needs_operator = true};
+  // A learner cannot win the election, but may have entries that the voters have lost.
+  const auto is_as_long = [&](const auto& each) {
+    return is_voter(each.first) && each.second.is_whole &&
+           each.second.last >= group.replicas.at(group.best_at).last;
+  };
+  if (!group.has_leader && std::ranges::none_of(group.replicas, is_as_long))
+    return {.goes_on_alone = group.best_at};
+  return {.votes_again = std::move(needed)};
 }
 
 void RecoveryPlan::Add(cluster::NodeId node, const admin::v1::StrandedGroup& seen) {
@@ -20,12 +72,19 @@ void RecoveryPlan::Add(cluster::NodeId node, const admin::v1::StrandedGroup& see
     group.row.set_vhost(seen.vhost());
     group.row.set_type(seen.type());
   }
+  if (seen.has_member() || seen.is_amnesiac()) {
+    group.replicas[node] = {.last = {seen.member().last_term(), seen.member().last_index()},
+                            .is_whole = seen.member().is_whole() || seen.is_amnesiac(),
+                            .is_amnesiac = seen.is_amnesiac()};
+  }
   if (!seen.has_member()) return;
   group.has_leader = group.has_leader || seen.member().leads();
   // Of two equal logs, the one may have applied a change of the members that the other has not.
   const auto rank = [](const admin::v1::StrandedGroup::Member& of) {
     return std::tuple(of.is_whole(), of.last_term(), of.last_index(), of.is_stranded());
   };
+  if (!seen.member().voters().empty() && rank(seen.member()) > rank(group.view))
+    group.view = seen.member();
   if (!group.best_at.IsNone() && rank(seen.member()) <= rank(group.best)) return;
   group.best_at = node;
   group.best = seen.member();
@@ -34,7 +93,7 @@ void RecoveryPlan::Add(cluster::NodeId node, const admin::v1::StrandedGroup& see
 std::vector<cluster::GroupId> RecoveryPlan::Suspects() const {
   std::vector<cluster::GroupId> suspects;
   for (const auto& [id, group] : groups_) {
-    if (!group.best_at.IsNone() || group.lacks_replica) suspects.push_back(id);
+    if (!group.replicas.empty() || group.lacks_replica) suspects.push_back(id);
   }
   return suspects;
 }
@@ -48,16 +107,44 @@ void RecoveryPlan::Select(const cluster::Pattern& names) {
 
 cluster::NodeId RecoveryPlan::CatalogAt() const {
   const auto found = groups_.find(broker::kCatalogGroup);
-  return found == groups_.end() ? cluster::NodeId() : found->second.GoesOnAt();
+  return found == groups_.end() ? cluster::NodeId() : RemedyFor(found->second).goes_on_alone;
+}
+
+cluster::NodeId RecoveryPlan::CatalogWaitsFor() const {
+  const auto found = groups_.find(broker::kCatalogGroup);
+  return found == groups_.end() ? cluster::NodeId() : RemedyFor(found->second).waits_for;
+}
+
+std::string RecoveryPlan::WhyWaiting(const std::string& node) {
+  return absl::StrCat("it cannot elect a leader while ", node,
+                      " fetches damaged entries; repeat the command later. "
+                      "If only lost nodes had them, stop ",
+                      node,
+                      " and name it as lost, too; that gives up all its data. Do not name a node "
+                      "that is already removed");
 }
 
 std::map<cluster::NodeId, std::vector<cluster::GroupId>> RecoveryPlan::QueuesByNode() const {
   std::map<cluster::NodeId, std::vector<cluster::GroupId>> queues;
   for (const auto& [id, group] : groups_) {
-    const cluster::NodeId node = group.GoesOnAt();
+    const cluster::NodeId node = RemedyFor(group).goes_on_alone;
     if (id != broker::kCatalogGroup && !node.IsNone()) queues[node].push_back(id);
   }
   return queues;
+}
+
+RecoveryPlan::Voters RecoveryPlan::VotersToResume() const {
+  Voters voters;
+  for (const auto& [id, group] : groups_) {
+    if (Remedy remedy = RemedyFor(group); !remedy.votes_again.empty())
+      voters[id] = std::move(remedy.votes_again);
+  }
+  return voters;
+}
+
+bool RecoveryPlan::HasLeader(cluster::GroupId id) const {
+  const auto found = groups_.find(id);
+  return found != groups_.end() && found->second.has_leader;
 }
 
 void RecoveryPlan::Fail(cluster::GroupId id, std::string why) {
@@ -70,13 +157,22 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
   std::vector<admin::v1::Recovered> rows;
   for (const auto& [id, group] : groups_) {
     admin::v1::Recovered row = group.row;
-    if (const cluster::NodeId node = group.GoesOnAt(); !node.IsNone()) {
-      row.set_goes_on(member_list.NameOf(node));
-      row.set_result(!group.fault.empty() ? group.fault : is_done ? "ok" : "would continue");
+    const Remedy remedy = RemedyFor(group);
+    if (!remedy.goes_on_alone.IsNone() || !remedy.votes_again.empty()) {
+      std::string planned = "would continue";
+      for (const cluster::NodeId node : remedy.votes_again)
+        absl::StrAppend(&planned, "; ", member_list.NameOf(node),
+                        " would vote although it may have lost data");
+      row.set_goes_on(member_list.NameOf(group.best_at));
+      row.set_result(!group.fault.empty() ? group.fault : is_done ? "ok" : planned);
     } else if (group.is_gone) {
       row.set_result(is_done ? "lost" : "would be lost: all its members are on lost nodes");
     } else if (group.lacks_replica && group.best_at.IsNone()) {
       row.set_result("lost: no node has a replica; delete the queue and declare it again");
+    } else if (!remedy.waits_for.IsNone()) {
+      row.set_result(WhyWaiting(member_list.NameOf(remedy.waits_for)));
+    } else if (remedy.needs_operator) {
+      row.set_result("it has no leader, and no member is lost; see resume_voting");
     } else {
       continue;  // The group has a majority without the lost nodes.
     }

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/member_list.h"
@@ -17,37 +18,72 @@ namespace warren::operations {
 // committed, including changes of the members. The group continues with this replica if the replica
 // is stranded and no replica leads. So an outdated replica never takes over a working group.
 //
+// A replica that may have lost data, an amnesiac, does not vote until all other voters have
+// answered it, which a lost one never does. If the group needs such replicas, the fewest that
+// suffice vote again. If a voter that it needs has no replica, it continues like a stranded one.
+//
 // Thread safety: a plain value.
 class RecoveryPlan {
  public:
+  RecoveryPlan() = default;  // Only for Suspects() and HasLeader().
+  RecoveryPlan(std::vector<cluster::NodeId> remaining, size_t lost_nodes)
+      : remaining_(std::move(remaining)), has_lost_nodes_(lost_nodes > 0) {}
+
   void Add(cluster::NodeId node, const admin::v1::StrandedGroup& seen);
-  // Returns the groups that some node has reported as stranded or as lacking a replica. The plan is
-  // valid only after all nodes have reported their replicas of these groups.
+  // Returns the groups that some node has reported as stranded, leaderless, unable to vote or
+  // lacking a replica. The plan is valid only after all nodes have reported their replicas of these
+  // groups.
   std::vector<cluster::GroupId> Suspects() const;
   // Leaves out the queues with other names, except those that are deleted with the lost nodes.
   void Select(const cluster::Pattern& names);
 
   // Returns no node if the catalog has a majority.
   cluster::NodeId CatalogAt() const;
+  cluster::NodeId CatalogWaitsFor() const;  // Returns the node that prevents its recovery, if any.
+  static std::string WhyWaiting(const std::string& node);
   std::map<cluster::NodeId, std::vector<cluster::GroupId>> QueuesByNode() const;
+
+  using Voters = std::map<cluster::GroupId, std::vector<cluster::NodeId>>;
+  Voters VotersToResume() const;
+  bool HasLeader(cluster::GroupId id) const;
 
   void Fail(cluster::GroupId id, std::string why);
   enum class Stage : uint8_t { kPlanned, kDone };
   std::vector<admin::v1::Recovered> Rows(const broker::MemberList& member_list, Stage stage) const;
 
  private:
+  struct Replica {
+    std::pair<uint64_t, uint64_t> last = {};  // The term and the index of its last entry.
+    bool is_whole = false;
+    bool is_amnesiac = false;
+  };
   struct Group {
-    // Returns no node if no replica needs to continue alone.
-    cluster::NodeId GoesOnAt() const;
-
     admin::v1::Recovered row;
     cluster::NodeId best_at;  // Not set if no node has a replica.
     admin::v1::StrandedGroup::Member best;
+    admin::v1::StrandedGroup::Member view;  // The best one that names the voters.
+    std::map<cluster::NodeId, Replica> replicas;
     bool has_leader = false;
     bool is_gone = false;
     bool lacks_replica = false;
     std::string fault;
   };
+  struct Remedy {  // At most one field is set.
+    cluster::NodeId goes_on_alone = {};
+    std::vector<cluster::NodeId> votes_again = {};
+    cluster::NodeId waits_for = {};  // It fetches damaged entries.
+    bool needs_operator = false;
+  };
+
+  Remedy RemedyFor(const Group& group) const;
+  // Adds the amnesiacs that a majority of `voters` needs, those with the longest logs. Returns
+  // false if even all of them are too few.
+  static bool CompleteMajority(const Group& group,
+                               const google::protobuf::RepeatedField<uint64_t>& voters,
+                               std::vector<cluster::NodeId>* amnesiacs);
+
+  std::vector<cluster::NodeId> remaining_;
+  bool has_lost_nodes_ = false;
   std::map<cluster::GroupId, Group> groups_;  // The catalog comes first.
 };
 

@@ -32,11 +32,26 @@ class RecoveryPlanTest : public ::testing::Test {
     row.mutable_member()->set_leads(seems == Seems::kLeader);
     plan_.Add(cluster::NodeId(node), row);
   }
+  enum class Votes : bool { kNo, kYes };
+  void AddVoter(uint64_t node, uint64_t last_index, Votes votes,
+                const std::vector<uint64_t>& voters = {1, 2, 3, 4, 5}) {
+    admin::v1::StrandedGroup row = Report();
+    row.set_is_amnesiac(votes == Votes::kNo);
+    row.mutable_member()->set_is_whole(true);
+    row.mutable_member()->set_last_index(last_index);
+    row.mutable_member()->mutable_voters()->Add(voters.begin(), voters.end());
+    plan_.Add(cluster::NodeId(node), row);
+  }
+  static auto Only(uint64_t node) {
+    return ElementsAre(Pair(kGroup, ElementsAre(cluster::NodeId(node))));
+  }
   std::vector<admin::v1::Recovered> Rows() const {
     return plan_.Rows({cluster::NodeId(1), "warren@a", {}}, RecoveryPlan::Stage::kPlanned);
   }
 
-  RecoveryPlan plan_;
+  RecoveryPlan plan_{
+      {cluster::NodeId(1), cluster::NodeId(2), cluster::NodeId(3), cluster::NodeId(4)},
+      /*lost_nodes=*/1};
 };
 
 TEST_F(RecoveryPlanTest, TheLongestLogContinues) {
@@ -51,6 +66,58 @@ TEST_F(RecoveryPlanTest, AReplicaThatMissedAChangeOfMembersDoesNotTakeOver) {
   AddReplica(2, 12, Seems::kElectable);
   EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
   EXPECT_THAT(Rows(), IsEmpty());
+}
+
+TEST_F(RecoveryPlanTest, OnlyTheAmnesiacsThatAMajorityNeedsVoteAgain) {
+  AddVoter(1, 12, Votes::kYes);
+  AddVoter(2, 12, Votes::kYes);
+  AddVoter(3, 10, Votes::kNo);
+  AddVoter(4, 11, Votes::kNo);
+  EXPECT_THAT(plan_.VotersToResume(), Only(4));
+  EXPECT_THAT(Rows().at(0).result(), HasSubstr("would continue"));
+}
+
+TEST_F(RecoveryPlanTest, AGroupWhoseOtherVoterHasNoReplicaContinuesAlone) {
+  AddVoter(1, 12, Votes::kYes, {1, 2, 5});
+  EXPECT_THAT(plan_.QueuesByNode(), ElementsAre(Pair(cluster::NodeId(1), ElementsAre(kGroup))));
+}
+
+TEST_F(RecoveryPlanTest, AVoterThatTheCallerDoesNotKnowIsNotGivenUp) {
+  admin::v1::StrandedGroup row = Report();
+  row.mutable_member()->set_is_whole(true);
+  for (const uint64_t voter : {1u, 5u, 6u}) row.mutable_member()->add_voters(voter);
+  row.mutable_member()->set_has_unnamed_voter(true);
+  plan_.Add(cluster::NodeId(1), row);
+  EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
+}
+
+TEST_F(RecoveryPlanTest, NothingIsGivenUpWhileAReplicaFetchesEntries) {
+  AddVoter(1, 10, Votes::kYes);
+  AddVoter(2, 10, Votes::kYes);
+  AddVoter(3, 10, Votes::kNo);
+  admin::v1::StrandedGroup fetching = Report();
+  fetching.mutable_member()->set_is_whole(false);
+  plan_.Add(cluster::NodeId(4), fetching);
+  EXPECT_THAT(plan_.VotersToResume(), IsEmpty());
+  EXPECT_THAT(Rows().at(0).result(), HasSubstr("fetches damaged entries"));
+}
+
+TEST_F(RecoveryPlanTest, AnEmptyAmnesiacVotesAgainAlsoIfTheLostNodeWasNoVoter) {
+  AddVoter(1, 12, Votes::kYes, {1, 2});
+  admin::v1::StrandedGroup empty = Report();
+  empty.set_is_amnesiac(true);
+  plan_.Add(cluster::NodeId(2), empty);
+  EXPECT_THAT(plan_.VotersToResume(), Only(2));
+}
+
+TEST_F(RecoveryPlanTest, ALearnerWithEntriesThatTheVotersHaveLostContinues) {
+  AddVoter(1, 10, Votes::kYes, {1, 2, 5});
+  AddVoter(2, 11, Votes::kNo, {1, 2, 5});
+  AddVoter(3, 11, Votes::kNo, {1, 2, 5});
+  EXPECT_THAT(plan_.VotersToResume(), Only(2));
+  AddVoter(3, 12, Votes::kNo, {1, 2, 5});
+  EXPECT_THAT(plan_.VotersToResume(), IsEmpty());
+  EXPECT_THAT(plan_.QueuesByNode(), ElementsAre(Pair(cluster::NodeId(3), ElementsAre(kGroup))));
 }
 
 TEST_F(RecoveryPlanTest, AGroupWithALeaderIsNotChanged) {

@@ -269,7 +269,8 @@ class DamagedSurvivor(WithRecovery):
         watermark.unlink()
         self.b.launch()
         self.b.await_log("group.cannot_vote")
-        self.recover(self.b, self.c.name)
+        await_that(lambda: self.says(self.a, "recover_majority", self.c.name)[0] == 0, "the lost node is down")
+        self.assertRegex(self.a.ctl("recover_majority", self.c.name), rf"q\s.*would continue; warren@{self.b.name} would vote")
+        self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok")
         self.await_service(self.a)
-        # The queue's replica may have reached its time limit later than the catalog's.
-        await_that(lambda: self.says(self.b, "resume_voting") and messages(self.a).get("q") == 1, "the queue is back")
+        await_that(lambda: messages(self.a).get("q") == 1, "the queue is back")

@@ -141,7 +141,8 @@ class Group final : public GroupHandle {
   // For a group with too many amnesiacs to elect a leader: lets this replica vote again, although
   // the group may then lose entries. Returns false, and does nothing, unless the replica is an
   // amnesiac that has been without a leader for ten seconds.
-  bool ResumeVoting();
+  bool ResumeVoting() { return elections_.NeedsOperator() && EndAmnesia(); }
+  bool EndAmnesia();  // The same without the wait, if a voter is known to be lost.
   // For the permanent loss of a majority. Read raft::GoOnAlone first.
   raft::StepResult GoOnAlone();
 

@@ -109,8 +109,8 @@ void Group::WatchMembers(base::MonotonicTime now) {
 
 // ---- Recovery by an operator
 
-bool Group::ResumeVoting() {
-  if (!IsRunning() || !elections_.NeedsOperator()) return false;
+bool Group::EndAmnesia() {
+  if (!IsRunning()) return false;
   elections_.EndBlock();
   ports_->Touch(id_);
   if (Step(raft::EndAmnesia{}).outcome != raft::Outcome::kDone) return false;
