@@ -44,5 +44,6 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME chaos.hosts
     COMMAND Python3::Interpreter -m chaos.hosts.installed_test --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(chaos.hosts PROPERTIES TIMEOUT 600)
+  # It measures how fast nodes answer, so at most one other test runs beside it.
+  set_tests_properties(chaos.hosts PROPERTIES TIMEOUT 600 PROCESSORS 3)
 endif()
