@@ -80,7 +80,11 @@ slow_planted() {
   done
 }
 
-slow_simulations() { prepare ./dev build && simulations 3; }
+slow_simulations() {
+  prepare ./dev build || return
+  simulations_by_time 3
+  simulations_by_seeds 3
+}
 
 slow_cases() {
   prepare_nodes || return
