@@ -1,6 +1,8 @@
 """The rows with many slow queues. Each queue has a consumer, and a publisher that waits for each confirm."""
 
 import dataclasses
+import math
+import statistics
 import time
 
 from bench.broker.load import Failed
@@ -37,14 +39,19 @@ class Fleet:
                 "wake_ups": (used["wake_ups"] / used["seconds"] / rate, "per message")}
 
     def capacity(self, cluster, tool, scale):
-        """Searches the highest rate whose p99 stays below the limit, to within a tenth. 0: even 1 msg/s is too much."""
+        """Searches the highest rate whose p99 stays below the limit, to within a tenth. 0: even 1 msg/s is too much.
+
+        The p99 is that of the median second, without the first seconds, in which each queue gets its first message."""
         best = 0
+        warm_up = 2 if scale.pace == 1 else 0
 
         def holds(rate):
             nonlocal best
-            summary = tool.run([*self._load(cluster, scale, rate), "-z", scale.seconds], timeout=scale.seconds + 300)
-            confirmed, latency = summary["confirmed"]["median"], summary["confirm_ms"]
-            if latency is None or latency["p99"] >= _P99_MS_MAX:
+            seconds = scale.seconds + warm_up
+            summary = tool.run([*self._load(cluster, scale, rate), "-z", seconds], timeout=seconds + 300)
+            confirmed = summary["confirmed"]["median"]
+            p99s = [each["confirm_p99_ms"] or math.inf for each in summary["intervals"][warm_up:]]
+            if not p99s or statistics.median(p99s) >= _P99_MS_MAX:
                 return False
             best = max(best, confirmed)
             return confirmed >= 0.9 * rate * _queues(scale)
