@@ -1,4 +1,5 @@
 // Behaviour of amnesiac members and of the members they talk to (raft/core/amnesia.h).
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -137,6 +138,25 @@ TEST(RaftAmnesiaTest, AmnesiacAsksAllOtherVoters) {
     EXPECT_EQ(queries[0].index, Index(2));
     EXPECT_EQ(queries[0].incarnation, Incarnation(2));
   }
+}
+
+TEST(RaftAmnesiaTest, ALearnerStopsFollowingALeaderThatHasLostItsData) {
+  RaftStart start = kForgetful;
+  start.membership = testing::VotersOnly({1, 3});
+  start.membership.learners.Insert(NodeId(2));
+  RaftMember former_leader(NodeConfig(), start);
+  former_leader.Tick();
+  const std::vector<Message> queries = SentOf(former_leader.Take(), kTermQuery);
+  const auto query = std::ranges::find(queries, NodeId(2), &Message::to);
+  ASSERT_NE(query, queries.end());
+
+  Config config = NodeConfig();
+  config.id = NodeId(2);
+  RaftMember learner(config, {.membership = start.membership, .term = 3, .log = {1, 3}});
+  learner.Receive(MakeHeartbeat({.from = 1, .to = 2, .term = 3}, 0));
+  ASSERT_EQ(learner.core().leader(), NodeId(1));
+  learner.Receive(*query);
+  EXPECT_TRUE(learner.core().leader().IsNone());
 }
 
 TEST(RaftAmnesiaTest, MemberReportsItsTermToLowerAndHigherTerms) {

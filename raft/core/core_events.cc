@@ -15,12 +15,14 @@ StepResult Core::On(const Tick&) {
   }
   if (member_->amnesia) {
     NodeSet asked = member_->membership.AllVoters();
+    // Nothing else tells a learner that this member has ceased to lead.
+    for (const NodeId learner : member_->membership.learners) asked.Insert(learner);
     // A member that has lost its membership, too, asks the leader. The leader then resets its
     // progress for this member; otherwise it might never send the missing entries.
     if (asked.empty() && !leader().IsNone()) asked.Insert(leader());
-    for (const NodeId voter : asked) {
-      if (member_->IsSelf(voter)) continue;
-      member_->Post(MessageType::kTermQuery, voter, [&](Message& query) {
+    for (const NodeId other : asked) {
+      if (member_->IsSelf(other)) continue;
+      member_->Post(MessageType::kTermQuery, other, [&](Message& query) {
         query.index = member_->log.Last().index;
         query.incarnation = member_->incarnation;
       });
