@@ -8,4 +8,4 @@ warren_test(
   SOURCES sections_test.cc value_test.cc writer_test.cc
   DEPS warren::amqp10 warren::test_support)
 
-warren_add_folders(conversion)
+warren_add_folders(conversion filters)

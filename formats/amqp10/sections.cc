@@ -81,10 +81,17 @@ bool VisitUserIds(std::string_view message, absl::FunctionRef<void(std::string_v
   return true;
 }
 
-SectionsFault Sections::Parse(std::string_view message, Sections* sections) {
+bool HasValidTextInSections(std::string_view message) {
+  for (Decoder decoder(message); !decoder.AtEnd();) {
+    if (!HasValidText(*decoder.Next())) return false;
+  }
+  return true;
+}
+
+SectionsFault Sections::Parse(std::string_view message, Sections* sections, size_t elements_max) {
   *sections = Sections();
   const SectionRule* previous = nullptr;
-  for (Decoder decoder(message); !decoder.AtEnd();) {
+  for (Decoder decoder(message, elements_max); !decoder.AtEnd();) {
     std::string_view encoded = decoder.rest();
     const std::optional<Value> value = decoder.Next();
     if (!value) return SectionsFault::kMalformedValue;
@@ -106,6 +113,8 @@ SectionsFault Sections::Parse(std::string_view message, Sections* sections) {
     }
     sections->body_kind = rule->section;
     if (++sections->body_sections == 1) sections->first_body_section = content;
+    if (sections->body_sections > kBodySectionsMax && elements_max != SIZE_MAX)
+      return SectionsFault::kTooManySections;
     Lengthen(&sections->body, encoded);
   }
   return SectionsFault::kNone;

@@ -68,13 +68,20 @@ enum class SectionsFault : uint8_t {
   kNotASection,     // The descriptor is missing or unknown.
   kWrongType,       // For example, a header that is not a list.
   kWrongOrder,      // Also a repeated section, and a body with two kinds of sections.
+  kTooManySections,
 };
 
 // A message, divided into its sections. Refers to the input. A missing section is null.
 struct Sections {
   // Accepts a message without a body, which stream clients can publish. Does not check text or the
   // types of keys. After a fault, the content of `sections` is unspecified.
-  static SectionsFault Parse(std::string_view message, Sections* sections);
+  static SectionsFault Parse(std::string_view message, Sections* sections,
+                             size_t elements_max = SIZE_MAX);
+
+  // Returns the bytes with which the time of parsing and converting can grow.
+  size_t ParsedBytes(size_t message_size) const {
+    return message_size - (body_kind == Section::kData && body_sections == 1 ? body.size() : 0);
+  }
 
   Value header;
   Value delivery_annotations;
@@ -89,6 +96,14 @@ struct Sections {
   std::string_view body;  // The encoded sections of the body.
   std::string_view bare;  // The encoded properties, application properties and body.
 };
+
+// A limit for Sections::Parse(), with which parsing takes at most about 20 ms.
+inline constexpr size_t kMessageElementsMax = 1'000'000;
+// Sections::Parse() applies this if it limits the elements.
+inline constexpr size_t kBodySectionsMax = 65'536;
+
+// Like HasValidText(), for all sections. Requires: Sections::Parse() accepts the message.
+bool HasValidTextInSections(std::string_view message);
 
 // Calls `visit` for the user-id in each section of properties, also if the sections are repeated or
 // out of order, which some clients accept. Stops and returns false at a malformed value.

@@ -179,6 +179,8 @@ bool Decoder::IsWellFormed(const Value& value, int depth) {
   Elements cursor;
   if (depth > kDepthMax || !cursor.Open(value)) return false;
   if (value.type_ == Type::kMap && cursor.remaining_ % 2 != 0) return false;
+  if (cursor.remaining_ > elements_left_) return false;
+  elements_left_ -= cursor.remaining_;
   if (cursor.shared_ && WidthOf(cursor.shared_->code_) == 0) {
     if (cursor.remaining_ > empty_elements_left_) return false;
     empty_elements_left_ -= cursor.remaining_;

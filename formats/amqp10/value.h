@@ -53,6 +53,7 @@ class Value {
  private:
   friend class Decoder;
   friend class Elements;
+  friend class Writer;
 
   // Each function removes its part of an encoding from `input`, and returns false if that part is
   // malformed. Elements are skipped by their total size.
@@ -93,8 +94,11 @@ class Elements {
 // and descriptors that have descriptors or elements. It accepts repeated keys and invalid text.
 class Decoder {
  public:
-  explicit Decoder(std::string_view input)
-      : rest_(input), empty_elements_left_(kEmptyElementsMax + input.size()) {}
+  // `elements_max` limits the elements of all lists, maps and arrays together.
+  explicit Decoder(std::string_view input, size_t elements_max = SIZE_MAX)
+      : rest_(input),
+        empty_elements_left_(kEmptyElementsMax + input.size()),
+        elements_left_(elements_max) {}
 
   // Returns nullopt at the end of the input or for a malformed value, and then consumes nothing.
   std::optional<Value> Next();
@@ -107,6 +111,7 @@ class Decoder {
 
   std::string_view rest_;
   size_t empty_elements_left_ = 0;
+  size_t elements_left_ = 0;
 };
 
 // Returns whether, at every depth, strings are UTF-8, symbols are ASCII and chars are Unicode

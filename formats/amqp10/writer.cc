@@ -67,6 +67,14 @@ void Writer::Sized(Type type, std::string_view bytes) {
   out_->append(bytes);
 }
 
+void Writer::Copy(const Value& value) {
+  out_->append(value.descriptors_);
+  level_.has_descriptor |= value.is_described();
+  Start(value.type_, value.code_);
+  if (HasSize(value.code_)) Number(value.data_.size(), WidthOf(value.code_));
+  out_->append(value.data_);
+}
+
 void Writer::Descriptor(uint64_t code) {
   out_->push_back(kDescribed);
   Writer(out_).Ulong(code);

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "formats/amqp10/type.h"
+#include "formats/amqp10/value.h"
 
 namespace warren::amqp10 {
 
@@ -63,6 +64,9 @@ class Writer {
   // Writes a binary without its `size` bytes, which the caller must put behind the output. Not for
   // elements.
   void BinaryPrefix(size_t size) { Prefix(Type::kBinary, size); }
+
+  // Writes the value in its own encoding, with its descriptors. Not for the elements of an array.
+  void Copy(const Value& value);
 
   // Writes a descriptor for the next value. Not for the elements of an array.
   void Descriptor(uint64_t code);
