@@ -46,6 +46,9 @@ struct ReplyError {
   MethodId method;   // The method that caused the error; {0, 0} for none.
   ReplyScope scope = ReplyScope::kConnection;
   bool is_outcome_unknown = false;  // The request was not refused; see WithUnknownOutcome().
+  // For protocols that distinguish more cases than the codes do.
+  enum class Cause : uint8_t { kOther, kNoPermission, kOtherUsersId };
+  Cause cause = Cause::kOther;
   friend bool operator==(const ReplyError&, const ReplyError&) = default;
 };
 

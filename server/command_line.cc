@@ -46,7 +46,7 @@ std::variant<CommandLine, EndOfProgram> ParseCommandLine(int argc, const char* c
   bool prints = false;
   bool documents = false;
   bool shows_version = false;
-  CLI::App app("Warren: a message broker that speaks AMQP 0-9-1.", "warrend");
+  CLI::App app("Warren: a message broker that speaks AMQP 0-9-1 and 1.0.", "warrend");
   app.footer(kExamples);
   app.formatter(std::make_shared<PlainFormatter>());
   app.add_option("-c,--config", line.config_file,

@@ -1,11 +1,21 @@
 #include "broker/access/access_cache.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 #include "base/planted_bug.h"
 #include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
+namespace {
+
+amqp::ReplyError NoPermission(amqp::ReplyError error) {
+  error.cause = amqp::ReplyError::Cause::kNoPermission;
+  return error;
+}
+
+}  // namespace
 
 // Nothing is dropped between a request and its retry. Otherwise, a topology that changes faster
 // than the backend answers would keep the request waiting forever.
@@ -78,7 +88,7 @@ Refusal AccessCache::Check(const Topology& topology, Right right, Kind kind,
                            std::string_view name) {
   if (Allows(topology, right, kind, name)) return std::nullopt;
   const std::string_view kind_name = kind == Kind::kExchange ? "exchange" : "queue";
-  return cluster::AccessRefused(right, kind_name, name, vhost_, principal_->name());
+  return NoPermission(cluster::AccessRefused(right, kind_name, name, vhost_, principal_->name()));
 }
 
 // CVE-2026-57221: a user without any permission must not learn whether the object exists.
@@ -92,7 +102,8 @@ Refusal AccessCache::CheckAny(const Topology& topology, Kind kind, std::string_v
 Refusal AccessCache::CheckKey(const Topology& topology, Right right, std::string_view exchange,
                               std::string_view key) {
   if (Allows(topology, right, Kind::kKey, exchange, key)) return std::nullopt;
-  return cluster::TopicAccessRefused(right, key, exchange, vhost_, principal_->name());
+  return NoPermission(
+      cluster::TopicAccessRefused(right, key, exchange, vhost_, principal_->name()));
 }
 
 Refusal AccessCache::CheckForwarding(const Topology& topology, std::string_view exchange,
@@ -107,7 +118,7 @@ Refusal AccessCache::CheckForwarding(const Topology& topology, std::string_view 
   amqp::ReplyError error =
       cluster::TopicAccessRefused(Right::kWrite, "#", exchange, vhost_, principal_->name());
   error.text += ": forwarded messages could have any routing key";
-  return error;
+  return NoPermission(std::move(error));
 }
 
 }  // namespace warren::broker

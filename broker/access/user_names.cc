@@ -44,10 +44,12 @@ Refusal CheckUserId(const Principal& user, std::string_view named, const NameSco
     return std::nullopt;
   const std::string identity = user.identity().ToText();
   if (named == identity || user.HasTag(scope.topology, "impersonator")) return std::nullopt;
-  return amqp::Refuse(
+  amqp::ReplyError error = amqp::Refuse(
       amqp::ReplyCode::kPreconditionFailed,
       absl::StrCat("user_id property set to '", base::Text(named), "' but authenticated user was '",
                    is_own ? identity : user.name(), "'"));
+  error.cause = amqp::ReplyError::Cause::kOtherUsersId;
+  return error;
 }
 
 }  // namespace warren::broker

@@ -49,7 +49,8 @@ DirectoryResult<QueueDeclared> CountsIn(const Reply& reply,
     return QueueDeclared{.queue = queue,
                          .messages = stats->counts.ready,
                          .retrying = stats->counts.retrying,
-                         .consumers = static_cast<uint32_t>(stats->counts.consumers)};
+                         .consumers = static_cast<uint32_t>(stats->counts.consumers),
+                         .leader = reply.leader};
   }
   if (queue->is_replicated() && reply.code == absl::StatusCode::kDeadlineExceeded &&
       !HasReachableMajority(*queue, shard))
@@ -148,6 +149,16 @@ void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue
                                      ResultFn<QueueDeclared> done) {
   RenewAndCount(queue, [queue, shard = platform_.shard, done = std::move(done)](
                            const Reply& reply) mutable { done(CountsIn(reply, queue, *shard)); });
+}
+
+void CatalogDirectory::FindBindings(cluster::Binding like, ResultFn<Bindings> done) {
+  AtCatalog([host = platform_.catalog, like = std::move(like),
+             answer = Here<DirectoryResult<Bindings>>(std::move(done))]() mutable {
+    const cluster::VhostContent* const vhost =
+        host->catalog() == nullptr ? nullptr : host->catalog()->state().FindVhost(like.vhost);
+    if (vhost == nullptr) return answer(VhostIsDown(like.vhost));
+    answer(vhost->bindings.WithAnyArguments(like));
+  });
 }
 
 // Commands that the queue has not executed in time may publish messages. An unconditional deletion

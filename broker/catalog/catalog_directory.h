@@ -44,6 +44,7 @@ class CatalogDirectory final : public Directory {
                      DeleteConditions conditions, ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                   ResultFn<MessagesGone> done) override;
+  void FindBindings(cluster::Binding like, ResultFn<Bindings> done) override;
   void SubmitAs(const std::string& user, cluster::Command command, ResultFn<Changed> done) override;
 
   // Call about once a second. Retries failed DropOwner commands, and ends requests to queues whose

@@ -4,7 +4,7 @@ warren_library(
     eviction.cc exchange_watchers.cc queue_access.cc stream_selection.cc stream_writer.cc super_streams.cc
     transactions.cc unfinished_bodies.cc
   DEPS
-    warren::broker_access warren::broker_events warren::broker_accounting warren::broker_limits warren::catalog warren::consuming
+    warren::amqp10_conversion warren::broker_access warren::broker_events warren::broker_accounting warren::broker_limits warren::catalog warren::consuming
     warren::publishing absl::btree absl::flat_hash_map absl::flat_hash_set absl::strings fmt::fmt)
 
 warren_test(

@@ -16,10 +16,11 @@ void ClientContext::SetBlocked(std::string_view reason) {
   if (is_leaving_) return;
   blocking_.alarm = std::string(reason);
   MaybeUnblock();  // Clients are blocked when they publish.
+  OnAlarmChanged();
 }
 
 void ClientContext::Block(std::string_view reason) {
-  blocking_.is_active = true;
+  blocking_.is_active = !protocol_.has_windows;
   Announce(reason);
 }
 

@@ -86,6 +86,8 @@ class ClientChannel : public Publisher::Listener,
   // Settlements are collected. Call this before a request that must not overtake them, and
   // before any request of another channel.
   void SendSettlement() { subscriber_.SendSettlement(); }
+  // Changes when a settlement is sent for messages that their queue has taken back.
+  uint32_t late_settlements() const { return late_settlements_; }
   void FlushConsumers();  // Call at the end of a turn in which FlushLater() was called.
   void FlushLater() override = 0;
 
@@ -115,7 +117,7 @@ class ClientChannel : public Publisher::Listener,
   // Cancels a running consumer, and requeues its messages. Returns false if there is none.
   bool Evict(std::string_view tag);
   void OnOutage(Outage outage);  // See Client::OnOutage().
-  void OnReply(const ReplyAddress& address, const base::Bytes& content);
+  virtual void OnReply(const ReplyAddress& address, const base::Bytes& content);
   // Calls OnHeldTooLong() if a message from Get() is overdue. Returns when to call it again.
   std::optional<base::MonotonicTime> CheckDeadlines(base::MonotonicTime now);
   virtual ChannelRow Describe() const;
@@ -136,9 +138,13 @@ class ClientChannel : public Publisher::Listener,
   void OnHeldBack(std::vector<QueuePointer> queues) override {
     client_.AwaitStandby(std::move(queues), lifetime_.Guard([this] { publisher_.Resume(); }));
   }
+  bool TakesMessages() const override { return client_.TakesMessages(); }
   void OnRefusedByQuota(const QuotaWait& why) override { client_.NoteAtQuota(why); }
 
   ClientContext& client() const { return client_; }
+  QueueAccess& access() { return access_; }
+  Subscriber& subscriber() { return subscriber_; }
+  Counters& own_counters() { return counters_; }
   template <typename Fn>
   auto Guard(Fn fn) {
     return lifetime_.Guard(std::move(fn));
@@ -146,6 +152,8 @@ class ClientChannel : public Publisher::Listener,
   void ReportError(const amqp::ReplyError& error) const { access_.Report(error); }  // To the log.
 
  private:
+  friend class ChannelPublisher;
+
   // Adds the counters to those of the shard when the parts that count have been destroyed.
   struct OwnCounters : Counters {
     explicit OwnCounters(Counters* of_shard) : shard(of_shard) {}
@@ -177,7 +185,6 @@ class ClientChannel : public Publisher::Listener,
   }
   bool ClientConsumes() const final { return client_.Consumes(); }
   void OnAcknowledged(const cluster::Queue& queue) final { client_.NoteAcknowledged(queue.group); }
-  bool TakesMessages() const final { return client_.TakesMessages(); }
   bool SupportsReturnsWithCredit() const final {
     return platform_.topology()->settings().protocol >= replication::kProtocolMirroredQueues;
   }
@@ -187,6 +194,7 @@ class ClientChannel : public Publisher::Listener,
                    std::span<const replication::DeliveredMessage> messages) final;
   void OnEnded(const Consumer& consumer, ConsumerEnd why) final;
   void OnSettledTooLate(const cluster::Queue& queue) final {
+    ++late_settlements_;
     transactions_.OnSettledTooLate(queue);
   }
   void OnGot(QueueHandle& handle, const replication::DeliveredMessage* message, uint64_t ready_left,
@@ -208,7 +216,8 @@ class ClientChannel : public Publisher::Listener,
   ResultFn<Fetched> fetched_;           // The callback of Get().
   std::shared_ptr<Holder> getter_;      // The holder of the last Get().
   std::string reply_tag_;               // The consumer tag for direct replies; empty: none.
-  uint32_t deletions_ = 0;              // Cancelled consumers whose queue may be deleted.
+  uint32_t late_settlements_ = 0;
+  uint32_t deletions_ = 0;  // Cancelled consumers whose queue may be deleted.
   bool get_no_ack_ = false;
   bool watches_exchanges_ = false;  // The channel is in ExchangeWatchers.
   bool is_traced_ = false;

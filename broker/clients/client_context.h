@@ -120,6 +120,7 @@ class ClientContext : public Client {
   virtual void Wake() = 0;
   // The client was blocked, or unblocked if `reason` is empty.
   virtual void OnBlocked(std::string_view /*reason*/) {}
+  virtual void OnAlarmChanged() {}  // See alarm() and Protocol::has_windows.
   // Permissions may have changed. For a protocol without channels, which check themselves.
   virtual void CheckPermissions() {}
 

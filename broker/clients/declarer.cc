@@ -219,7 +219,8 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
   const bool is_server_named = declaration.name.empty();
   const auto command = std::make_shared<cluster::DeclareQueue>();
   command->vhost = client_.vhost();
-  command->name = is_server_named ? client_.GenerateName("amq.gen-") : GivenName(declaration.name);
+  command->name = is_server_named ? client_.GenerateName(GivenName(declaration.generated_prefix))
+                                  : GivenName(declaration.name);
   // Exclusive queues are deleted with their connection anyway.
   command->durable = declaration.durable && !declaration.exclusive;
   command->auto_delete = declaration.auto_delete;
@@ -439,6 +440,16 @@ void Declarer::Unbind(cluster::Binding binding, ResultFn<Changed> done) {
         return CheckBinding(topology, std::get<cluster::RemoveBinding>(command).binding);
       },
       std::move(done));
+}
+
+void Declarer::FindBindings(cluster::Binding like, ResultFn<Directory::Bindings> done) {
+  like = InVhost(std::move(like), client_.vhost());
+  access_.WhenDecided(
+      [this, like](const Topology& topology) { return CheckBinding(topology, like); },
+      [this, like, done = std::move(done)](Refusal refusal) mutable {
+        if (refusal) return done(*std::move(refusal));
+        client_.platform().directory->FindBindings(std::move(like), std::move(done));
+      });
 }
 
 Refusal Declarer::CheckBinding(const Topology& topology, const cluster::Binding& binding) {

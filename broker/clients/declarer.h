@@ -25,6 +25,7 @@ struct QueueDeclaration {
   bool exclusive = false;
   bool auto_delete = false;
   amqp::Table arguments = {};
+  std::string generated_prefix = "amq.gen-";
 };
 
 // Checks names, permissions and the ownership of exclusive queues, in the order in which RabbitMQ
@@ -55,6 +56,8 @@ class Declarer {
 
   void Bind(cluster::Binding binding, ResultFn<Changed> done);
   void Unbind(cluster::Binding binding, ResultFn<Changed> done);
+  // See Directory::FindBindings(). Needs the permissions of Bind() (CVE-2026-61837).
+  void FindBindings(cluster::Binding like, ResultFn<Directory::Bindings> done);
 
   // These two check all permissions first. Their steps continue if the client disconnects.
   //

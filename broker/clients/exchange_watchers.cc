@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "broker/clients/channel_publisher.h"
 #include "broker/clients/client_channel.h"
 
 namespace warren::broker {
@@ -19,6 +20,12 @@ void AddRemoved(const cluster::Binding& binding, RemovedBindings* removed) {
 }  // namespace
 
 void ExchangeWatchers::OnChanges(std::span<const cluster::Change> changes) const {
+  for (const cluster::Change& change : changes) {
+    const auto* const gone = std::get_if<cluster::QueueGone>(&change);
+    if (gone == nullptr) continue;
+    for (auto [at, end] = publishers_.equal_range(gone->queue->group); at != end; ++at)
+      at->second->OnQueueDeleted();
+  }
   if (channels_.empty()) return;
   RemovedBindings removed;
   for (const cluster::Change& change : changes) {

@@ -1,6 +1,8 @@
-// ExchangeWatchers: the channels of a shard that have used kLinkExchangeArgument.
+// ExchangeWatchers: the channels of a shard that have used kLinkExchangeArgument, and the
+// publishers that depend on one queue.
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,6 +13,7 @@
 
 namespace warren::broker {
 
+class ChannelPublisher;
 class ClientChannel;
 
 // Removed bindings, by the name of the queue whose link may depend on them; see kBindingReportCode.
@@ -26,10 +29,18 @@ class ExchangeWatchers {
   void Add(ClientChannel* channel) { channels_.push_back(channel); }
   void Remove(ClientChannel* channel) { std::erase(channels_, channel); }
 
+  // Calls ChannelPublisher::OnQueueDeleted(), until Unwatch().
+  using QueueWatch = std::multimap<cluster::GroupId, ChannelPublisher*>::iterator;
+  QueueWatch Watch(cluster::GroupId queue, ChannelPublisher* publisher) {
+    return publishers_.emplace(queue, publisher);
+  }
+  void Unwatch(QueueWatch watch) { publishers_.erase(watch); }
+
   void OnChanges(std::span<const cluster::Change> changes) const;
 
  private:
   std::vector<ClientChannel*> channels_;
+  std::multimap<cluster::GroupId, ChannelPublisher*> publishers_;
 };
 
 }  // namespace warren::broker

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "broker/clients/room_for_lists.h"
+#include "broker/ports/availability.h"
 #include "broker/ports/stream_handle.h"
+#include "broker/publishing/reply_to.h"
 
 namespace warren::broker {
 namespace {
@@ -78,6 +80,21 @@ Publisher::Sender QueueAccess::SenderFor(Counters* counters) {
           .quota = client_.quota()};
 }
 
+void QueueAccess::FindTarget(std::string exchange, std::string queue, ResultFn<QueuePointer> done) {
+  cache_.WhenDecided(
+      [this, exchange = std::move(exchange),
+       name = std::move(queue)](const Topology& topology) -> DirectoryResult<QueuePointer> {
+        const std::string& vhost = client_.vhost();
+        if (Refusal refusal = RefusalOf(FindExchangeToPublish(topology, vhost, exchange, &cache_)))
+          return *std::move(refusal);
+        if (name.empty() || IsReplyQueue(name)) return QueuePointer();
+        const QueuePointer* const found = topology.FindVhost(vhost)->FindQueue(name);
+        if (found == nullptr) return NoSuch("queue", name, vhost);
+        return *found;
+      },
+      std::move(done));
+}
+
 const QueuePointer* QueueAccess::FindStream(const Topology& topology, std::string_view name) const {
   const VhostView* const vhost = topology.FindVhost(client_.vhost());
   return vhost == nullptr ? nullptr : vhost->FindStream(name);
@@ -126,8 +143,8 @@ DirectoryResult<QuotaCharge> QueueAccess::AdmitConsumer(const ConsumerSize& size
   return ChargeMemory(client_.quota(), bytes);
 }
 
-DirectoryResult<QuotaCharge> QueueAccess::AdmitStreamWriter() {
-  const uint64_t bytes = WithRoomForLists(client_, kStreamWriterBytes);
+DirectoryResult<QuotaCharge> QueueAccess::AdmitUse(uint64_t bytes) {
+  bytes = WithRoomForLists(client_, bytes);
   if (Refusal refusal = client_.AdmitMemory(bytes, amqp::ReplyCode::kPreconditionFailed))
     return *std::move(refusal);
   return ChargeMemory(client_.quota(), bytes);

@@ -66,6 +66,10 @@ class QueueAccess {
   // For a Publisher, which routes each message and checks it itself. `counters` must outlive that.
   Publisher::Sender SenderFor(Counters* counters);
 
+  // For a publisher with a fixed target: checks now what each message will need, except its routing
+  // key. If `queue` is not empty, it must exist, and is the result. May call `done` during the
+  // call.
+  void FindTarget(std::string exchange, std::string queue, ResultFn<QueuePointer> done);
   // Returns null if the vhost has no stream of this name. Checks no permission.
   const QueuePointer* FindStream(const Topology& topology, std::string_view name) const;
   struct OpenedStream {
@@ -87,7 +91,8 @@ class QueueAccess {
     bool stores_offset = false;
   };
   DirectoryResult<QuotaCharge> AdmitConsumer(const ConsumerSize& size);
-  DirectoryResult<QuotaCharge> AdmitStreamWriter();
+  DirectoryResult<QuotaCharge> AdmitUse(uint64_t bytes);
+  DirectoryResult<QuotaCharge> AdmitStreamWriter() { return AdmitUse(kStreamWriterBytes); }
   static constexpr uint64_t kStreamWriterBytes = 512;  // Here, and for its name in a stream.
 
   // ---- Revoking

@@ -19,10 +19,10 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
   using amqp::ReplyCode;
   const std::string name =
       absl::StrCat("stream queue '", queue.name, "' in vhost '", queue.vhost, "'");
-  if (options->prefetch == 0) {
+  if (options->prefetch == 0 && !options->has_client_credit) {
     return Refuse(ReplyCode::kPreconditionFailed, "consumer prefetch count is not set for " + name);
   }
-  if (options->no_ack) {
+  if (!options->holds_messages()) {
     return Refuse(ReplyCode::kNotImplemented, "automatic acknowledgement not supported by " + name);
   }
   const amqp::Value* const offset = arguments.Find("x-stream-offset");
@@ -33,7 +33,11 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
         absl::StrCat("failed consuming from ", name, ": invalid_max_age; x-stream-offset ",
                      "must be first, last, next, a number, a timestamp or an age"));
   }
-  StreamSelection selection = {.start = *start};
+  // The protocol may have set the fields that have no argument.
+  StreamSelection selection =
+      options->selection == nullptr ? StreamSelection() : *options->selection;
+  selection.start = *start;
+  selection.filter_values.clear();
   if (const amqp::Value* const filter = arguments.Find("x-stream-filter")) {
     for (const amqp::Value& each : filter->AsArray() ? *filter->AsArray() : amqp::Array{*filter}) {
       selection.filter_values.push_back(*each.AsString());

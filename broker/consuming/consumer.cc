@@ -36,7 +36,7 @@ void Consumer::Start() {
   // Quorum queues ignore the flag, as in RabbitMQ.
   wanted.exclusive =
       options_.exclusive && holder_->handle->queue()->traits().has_exclusive_consumers;
-  wanted.auto_settle = options_.no_ack;
+  wanted.auto_settle = !options_.holds_messages();
   wanted.timeout = options_.timeout;
   wanted.link = options_.link;
   holder_->number = holder_->handle->Consume(this, wanted);
@@ -70,6 +70,18 @@ void Consumer::GrantMore() {
 void Consumer::NoteGranted(uint32_t credit) {
   outstanding_ += credit;
   received_bytes_ = 0;
+}
+
+void Consumer::Allow(uint32_t messages) {
+  allowance_ = messages;
+  if (outstanding_ > messages) WithdrawCredit();
+}
+
+bool Consumer::Drain(uint32_t messages) {
+  Allow(outstanding_ > 0 ? 0 : messages);
+  const bool has_asked = MayBeGranted() && Request(messages) > 0;
+  allowance_ = 0;
+  return has_asked;
 }
 
 uint32_t Consumer::Request(uint32_t messages) {
@@ -119,6 +131,7 @@ void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredM
   size_t bytes = 0;
   for (const replication::DeliveredMessage& message : messages) bytes += message.content.size();
   outstanding_ -= std::min(outstanding_, static_cast<uint32_t>(messages.size()));
+  allowance_ -= std::min(allowance_, static_cast<uint32_t>(messages.size()));
   queue_was_empty_ = false;
   if (options_.selection != nullptr) next_offset_ = messages.back().key.value();
   received_bytes_ += bytes;
@@ -128,6 +141,11 @@ void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredM
 
 void Consumer::OnSkipped(uint64_t first_offset, uint64_t messages) {
   subscriber_->OnSkipped(first_offset, messages);
+}
+
+void Consumer::OnActive(QueueHandle&, bool active) {
+  active_ = active;
+  if (options_.has_client_credit) subscriber_->FlushLater();
 }
 
 void Consumer::OnDrained(QueueHandle&) {

@@ -47,6 +47,12 @@ class Consumer final : public QueueConsumer {
     amqp::PackedTable arguments;          // As received, for operators.
     std::shared_ptr<const StreamSelection> selection;  // Only for streams.
     std::shared_ptr<const QuotaCharge> memory = nullptr;
+    // The client gives credit of its own; see Allow(). With `no_ack`, the protocol settles each
+    // message as queue::Verdict::kSent, so that it can return those for which the credit was
+    // withdrawn.
+    bool has_client_credit = false;
+
+    bool holds_messages() const { return !no_ack || has_client_credit; }
   };
   Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options);
   ~Consumer() override;
@@ -66,6 +72,16 @@ class Consumer final : public QueueConsumer {
     return outstanding_ > 0 && received_bytes_ >= queue::kBytesPerGrantMax / 2;
   }
   uint32_t outstanding() const { return outstanding_; }
+
+  // ---- With Options::has_client_credit
+
+  // Sets how many further messages the client wants, including those that are on their way. If it
+  // is lowered, more may arrive until credit() is kStanding again.
+  void Allow(uint32_t messages);
+  uint32_t allowance() const { return allowance_; }
+  // Like Request(), and ends the allowance. Returns false if standing credit must be withdrawn
+  // first; call it again when MayBeGranted(). Requires: MayBeGranted(), and `messages` > 0.
+  bool Drain(uint32_t messages);
 
   // ---- For ChannelPrefetch
 
@@ -110,7 +126,7 @@ class Consumer final : public QueueConsumer {
                    std::span<const replication::DeliveredMessage> messages) override;
   void OnSkipped(uint64_t first_offset, uint64_t messages) override;
   void OnLost(QueueHandle&, queue::KeyRange) override {}  // Settling lost messages has no effect.
-  void OnActive(QueueHandle&, bool active) override { active_ = active; }
+  void OnActive(QueueHandle& handle, bool active) override;
   void OnDrained(QueueHandle& handle) override;
   void OnEnd(QueueHandle& handle, ConsumerEnd why) override;
 
@@ -126,7 +142,8 @@ class Consumer final : public QueueConsumer {
   bool is_cancelled_ = false;
   bool is_interrupted_ = false;
   uint32_t window_ = 0;
-  uint32_t outstanding_ = 0;     // Granted and not used yet.
+  uint32_t outstanding_ = 0;  // Granted and not used yet.
+  uint32_t allowance_ = 0;
   uint64_t received_bytes_ = 0;  // Since the last grant.
   Credit credit_ = Credit::kStanding;
   bool queue_was_empty_ = false;

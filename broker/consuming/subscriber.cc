@@ -55,7 +55,7 @@ void Subscriber::Add(std::shared_ptr<QueueHandle> handle, Consumer::Options opti
 
 void Subscriber::Revoke(Consumer& consumer) {
   consumer.handle()->Abandon(consumer.holder()->number);
-  OnEnded(consumer, ConsumerEnd::kQueueGone);
+  OnEnded(consumer, ConsumerEnd::kRevoked);
 }
 
 void Subscriber::Evict(Consumer& consumer) {
@@ -135,6 +135,9 @@ void Subscriber::GrantCredit() {
 
 uint32_t Subscriber::CreditFor(const Consumer& consumer, uint32_t wanted) const {
   if (consumer.options().is_idle) return 0;
+  if (consumer.options().has_client_credit)
+    return std::min(wanted,
+                    consumer.allowance() - std::min(consumer.allowance(), consumer.outstanding()));
   if (consumer.options().no_ack) return wanted;
   if (const uint32_t limit = consumer.options().prefetch; limit > 0) {
     const uint64_t taken = consumer.holder()->held + consumer.outstanding();
@@ -156,8 +159,8 @@ void Subscriber::OnDelivered(Consumer& consumer,
   }
   const amqp::DeliveryTag first(last_tag_ + 1);
   last_tag_ += messages.size();
-  const bool no_ack = consumer.options().no_ack;
-  (no_ack ? counters_->delivered_auto : counters_->delivered) += messages.size();
+  const bool no_ack = !consumer.options().holds_messages();
+  (consumer.options().no_ack ? counters_->delivered_auto : counters_->delivered) += messages.size();
   Holder& holder = *consumer.holder();
   holder.delivered += messages.size();
   const base::MonotonicTime now = no_ack ? base::MonotonicTime() : listener_->Now();
@@ -193,8 +196,9 @@ std::optional<base::MonotonicTime> Subscriber::NextDeadline() const {
 
 // Combines consecutive settlements into one command.
 void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict) {
-  (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
-      run.keys.size();
+  if (verdict != queue::Verdict::kSent && verdict != queue::Verdict::kUndelivered)
+    (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
+        run.keys.size();
   if (verdict == queue::Verdict::kSettle) run.holder->acknowledged += run.keys.size();
   NoLongerHeld(run);
   if (settled_.holder == run.holder && settled_as_ == verdict &&
@@ -228,7 +232,7 @@ void Subscriber::SendSettlement() {
   const base::MonotonicTime now = listener_->Now();
   holder->longest_silence = std::max(holder->longest_silence, now - holder->silent_since);
   holder->silent_since = now;
-  if (settled_as_ == queue::Verdict::kSettle) {
+  if (settled_as_ == queue::Verdict::kSettle || settled_as_ == queue::Verdict::kSent) {
     holder->acknowledged_at = now;
     listener_->OnAcknowledged(*holder->handle->queue());
   }

@@ -93,7 +93,7 @@ std::vector<QueuePointer> TargetsOf(const RoutingResult& routed) {
 
 queue::NewMessage NewMessageOf(const Message& stored, const amqp::PropertiesView& properties) {
   queue::NewMessage message;
-  message.size = static_cast<uint32_t>(stored.body().size());
+  message.size = stored.size();
   message.persistent = properties.delivery_mode() == amqp::kPersistent;
   message.priority = properties.priority();
   return message;
@@ -383,7 +383,8 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
                                                            .routing_key = dead.routing_key,
                                                            .properties = encoded,
                                                            .has_deaths = true,
-                                                           .blind_keys = blind_keys},
+                                                           .blind_keys = blind_keys,
+                                                           .envelope = stored->envelope()},
                                                   .keys = keys,
                                                   .properties = *properties,
                                                   .body = base::BytesChain(stored->body()),
@@ -503,7 +504,7 @@ void DeadLetterPublisher::PutAside(const Letter& letter, const QueuePointer& sou
   Copy copy{.ticket = PublishTicket(++last_ticket_),
             .message = {},
             .content = base::BytesChain(letter.dead.content)};
-  copy.message.size = static_cast<uint32_t>(stored->body().size());
+  copy.message.size = stored->size();
   copy.message.persistent = stored->DecodeProperties().delivery_mode == amqp::kPersistent;
   copy.message.death = dead.reason;
   if (has_arrived) return Send(source, std::move(copy));

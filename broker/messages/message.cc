@@ -17,6 +17,7 @@ namespace warren::broker {
 namespace {
 
 constexpr char kVersion = 1;
+constexpr char kVersionWithEnvelope = 2;
 constexpr uint8_t kHasDeaths = 1;
 constexpr uint8_t kHasBlindKeys = 2;
 
@@ -115,17 +116,19 @@ char* PutPrefixed(char* at, std::string_view bytes) {
 size_t HeadSize(const MessageHead& head) {
   return 2 + amqp::ShortStringSize(head.exchange) + amqp::ShortStringSize(head.routing_key) +
          PrefixedSize(head.properties) +
-         (head.blind_keys.empty() ? 0 : PrefixedSize(head.blind_keys));
+         (head.blind_keys.empty() ? 0 : PrefixedSize(head.blind_keys)) +
+         (head.envelope.empty() ? 0 : PrefixedSize(head.envelope));
 }
 
 char* PutHead(char* at, const MessageHead& head) {
-  *at++ = kVersion;
+  *at++ = head.envelope.empty() ? kVersion : kVersionWithEnvelope;
   *at++ = static_cast<char>((head.has_deaths ? kHasDeaths : 0) |
                             (head.blind_keys.empty() ? 0 : kHasBlindKeys));
   at = amqp::PutShortString(at, head.exchange);
   at = amqp::PutShortString(at, head.routing_key);
   at = PutPrefixed(at, head.properties);
-  return head.blind_keys.empty() ? at : PutPrefixed(at, head.blind_keys);
+  if (!head.blind_keys.empty()) at = PutPrefixed(at, head.blind_keys);
+  return head.envelope.empty() ? at : PutPrefixed(at, head.envelope);
 }
 
 }  // namespace
@@ -174,7 +177,7 @@ base::BytesChain PackMessage(const MessageHead& head, const base::BytesChain& bo
 
 absl::StatusOr<Message> Message::Parse(const base::Bytes& content) {
   const std::string_view all = content.view();
-  if (all.size() < 2 || all[0] != kVersion) {
+  if (all.size() < 2 || (all[0] != kVersion && all[0] != kVersionWithEnvelope)) {
     return absl::DataLossError("a stored message does not begin with a version that is known");
   }
   Message message;
@@ -193,6 +196,11 @@ absl::StatusOr<Message> Message::Parse(const base::Bytes& content) {
     const std::optional<std::string_view> keys = reader.LengthPrefixed();
     if (!keys) return absl::DataLossError("a stored message ends within its keys");
     message.head_.blind_keys = *keys;
+  }
+  if (all[0] == kVersionWithEnvelope) {
+    const std::optional<std::string_view> envelope = reader.LengthPrefixed();
+    if (!envelope) return absl::DataLossError("a stored message ends within its envelope");
+    message.head_.envelope = *envelope;
   }
   message.body_ = content.Slice(all.size() - reader.remaining());
   return message;

@@ -28,6 +28,9 @@ struct MessageHead {
   // The keys of BCC, encoded by JoinKeys(). Needed for dead-lettering, which uses all keys of the
   // message. Never sent to consumers.
   std::string_view blind_keys = {};
+  // If not empty, the message was published with another protocol, and `properties` are derived
+  // from this; see amqp10::Envelope. Requires: replication::kProtocolEnvelopes.
+  std::string_view envelope = {};
 };
 std::string JoinKeys(std::span<const std::string> keys);
 base::Bytes EncodeMessageHead(const MessageHead& head);
@@ -37,7 +40,7 @@ base::Bytes EncodeMessage(const MessageHead& head, const base::BytesChain& body)
 void AppendMessage(const MessageHead& head, const base::BytesChain& body, base::BytesChain* out);
 base::BytesChain PackMessage(const MessageHead& head, const base::BytesChain& body);
 
-// A stored message. No other code knows the stored format, so a second format can be added here.
+// A stored message. No other code knows the stored format.
 //
 // Thread safety: a plain value. It borrows from the content, and shares the memory of the body.
 class Message {
@@ -51,6 +54,9 @@ class Message {
   std::vector<std::string> BlindKeys() const;
   bool has_deaths() const { return head_.has_deaths; }  // See MessageHead.
   const base::Bytes& body() const { return body_; }
+  std::string_view envelope() const { return head_.envelope; }  // See MessageHead.
+  // For queue::NewMessage::size. An envelope counts, because it can be as large as a body.
+  uint32_t size() const { return static_cast<uint32_t>(body_.size() + envelope().size()); }
   // Leaves out malformed headers.
   amqp::Properties DecodeProperties() const { return amqp::Properties::DecodeValid(properties()); }
 

@@ -22,6 +22,9 @@ struct Protocol {
   bool is_blocked_by_memory = true;  // Otherwise only a disk alarm blocks its publishers.
   // It executes one request of an operator, so the quotas for connections and memory admit it.
   bool is_request = false;
+  // It can stop its publishers by itself. So a blocked client is still read, and its consumers
+  // continue.
+  bool has_windows = false;
 };
 
 // Why a node disconnects clients that it can no longer serve.

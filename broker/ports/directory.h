@@ -33,7 +33,8 @@ struct QueueDeclared {
   uint64_t messages = 0;  // Ready messages.
   uint64_t retrying = 0;  // Returned messages that wait for a delayed retry.
   uint32_t consumers = 0;
-  bool is_new = false;  // This declaration has created the queue.
+  bool is_new = false;          // This declaration has created the queue.
+  cluster::NodeId leader = {};  // None if the counts do not come from a leader.
 };
 struct MessagesGone {  // Messages that were purged, or deleted with the queue.
   uint64_t messages = 0;
@@ -77,6 +78,9 @@ class Directory {
   virtual void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                           ResultFn<MessagesGone> done) = 0;
 
+  // Returns the bindings that differ from `like` at most in their arguments.
+  using Bindings = std::vector<std::shared_ptr<const cluster::Binding>>;
+  virtual void FindBindings(cluster::Binding like, ResultFn<Bindings> done) = 0;
   // For all other commands: exchanges, bindings, users, policies and so on.
   virtual void SubmitAs(const std::string& user, cluster::Command command,
                         ResultFn<Changed> done) = 0;

@@ -39,6 +39,7 @@ class MessageRouter;
 class QuotaCharge;
 class UnfinishedBodies;
 class VhostQuotas;
+struct Converters;
 struct ShardAccess;
 
 struct UnfinishedLimits {
@@ -65,6 +66,8 @@ struct ClientConfig {
   uint32_t first_frame_bytes_max = 8192;  // Limit before the client has accepted frame_bytes_max.
   uint16_t channels_max = 2047;           // Offered to clients. >= 1
   std::optional<uint32_t> consumers_per_channel_max;
+  uint16_t sessions_max = 64;            // Of a connection of AMQP 1.0. >= 1
+  uint32_t links_per_session_max = 256;  // >= 1
   uint64_t message_bytes_max = 16'777'216;
   UnfinishedLimits unfinished;  // For incomplete messages.
   // Per channel: size of the messages that were published and not committed.
@@ -78,6 +81,7 @@ struct ClientConfig {
   absl::Duration close_timeout = absl::Seconds(10);
   absl::Duration stop_timeout = absl::Seconds(2);  // Replaces close_timeout when the node stops.
   std::vector<std::string> mechanisms = {"PLAIN", "AMQPLAIN"};  // In order of preference.
+  std::string default_vhost = "/";                              // For clients that name none.
   std::string anonymous_user = "guest";
   base::Secret anonymous_password{"guest"};
   // The external users who may go by their plain names: a UserIdentity::backend. Empty: all.
@@ -85,6 +89,7 @@ struct ClientConfig {
   bool permits_global_qos = true;           // Refused by RabbitMQ 4.3.
   bool delivery_limit_counts_nacks = true;  // A nack with requeue counts as a failed delivery.
   bool permits_transient_queues = true;
+  bool permits_addresses_v1 = true;     // Refused by RabbitMQ 4.3.
   bool relaxes_redeclarations = false;  // A quorum queue may be declared as a classic queue.
   cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
   uint32_t super_stream_partitions_max = 1000;
@@ -114,6 +119,7 @@ struct ClientPlatform {
   LossSink* losses = nullptr;  // May be null.
   UnfinishedBodies* unfinished = nullptr;
   ExchangeWatchers* exchange_watchers = nullptr;
+  Converters* converters = nullptr;
   Latencies* latencies = nullptr;
   std::function<Counters*(std::string_view protocol)> counters;  // See Protocol::label.
   // Returns whether the only node of the queue is down. Null: never.

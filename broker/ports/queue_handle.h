@@ -53,6 +53,7 @@ enum class ConsumerEnd : uint8_t {
   kTimedOut,
   kQueueGone,  // The queue was deleted, or was unreachable for too long.
   kNoLeader,   // The queue has had no leader for too long, so it has not added the consumer.
+  kRevoked,    // Not from a handle: the client may no longer use the consumer.
 };
 
 // Implemented by consumers. Called on the shard's thread, never during a call into the handle.

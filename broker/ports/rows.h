@@ -49,6 +49,7 @@ struct ConnectionRow {
   std::string vhost{};
   std::string client{};  // The name in its client properties.
   std::string mechanism{};
+  std::string container_id{};  // Only for AMQP 1.0.
   amqp::PackedTable client_properties{};
   uint32_t channels = 0;
   uint32_t channels_max = 0;
@@ -78,6 +79,7 @@ struct ChannelRow {
   uint64_t acks_uncommitted = 0;  // Acknowledgements of an open transaction.
   uint32_t prefetch = 0;          // For new consumers.
   uint32_t channel_prefetch = 0;  // For all consumers of the channel together; 0: no limit.
+  amqp::PackedTable session{};    // For AMQP 1.0: the windows and the links, with RabbitMQ's names.
 };
 
 // The counters of a channel since it was opened.

@@ -18,6 +18,10 @@
 #include "formats/stream/chunk.h"
 #include "formats/stream/offset_spec.h"
 
+namespace warren::amqp10 {
+class Filter;
+}  // namespace warren::amqp10
+
 namespace warren::broker {
 
 inline constexpr size_t kReferenceBytesMax = 255;  // Names of publishers, offsets and groups.
@@ -42,7 +46,9 @@ struct StreamSelection {
   bool matches_unfiltered = false;
 
   // ---- Only for QueueHandle::Consume()
-  uint32_t properties_bytes_max = UINT32_MAX;  // See amqp10::ToAmqp091::Options.
+  uint32_t properties_bytes_max = UINT32_MAX;              // See amqp10::ToAmqp091::Options.
+  bool wants_envelopes = false;                            // See MessageHead.
+  std::shared_ptr<const amqp10::Filter> filter = nullptr;  // Selects messages within the chunks.
   // If not empty, the stream stores under this name how far the consumer has acknowledged, and a
   // later consumer with this name continues there. Requires: IsLinkPosition().
   std::string resume_as = {};

@@ -19,6 +19,23 @@ namespace {
 
 using amqp::ReplyCode;
 
+// A length limit does not count messages that are not due yet, so a client could evade it.
+Refusal CheckScheduling(const RoutingResult& routed) {
+  for (const RoutedMessage& copy : routed.copies) {
+    for (const QueuePointer* const queue : copy.queues) {
+      const queue::QueueConfig& config = (*queue)->config;
+      if (!config.max_length && !config.max_length_bytes && !(*queue)->traits().stores_chunks)
+        continue;
+      return amqp::Refuse(
+          ReplyCode::kPreconditionFailed,
+          absl::StrCat(
+              "queue '", (*queue)->name,
+              "' takes no scheduled messages, because it is a stream or has a length limit"));
+    }
+  }
+  return std::nullopt;
+}
+
 // A message without queues is kept only if it must be returned.
 void Keep(RoutingResult&& routed, bool mandatory, std::vector<OutgoingMessage>* kept) {
   const bool is_unroutable = routed.queue_count() == 0;
@@ -121,11 +138,11 @@ Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMes
   if (sender_.access->IsPending()) {
     exchange_.view = nullptr;
     state_ = State::kAwaitsAccess;
-    sender_.access->WhenAnswered([this] {
+    sender_.access->WhenAnswered(lifetime_.Guard([this] {
       state_ = State::kReady;
       listener_->OnAccessDecided();
       exchange_.view = nullptr;  // The answers may be older than the principal's version.
-    });
+    }));
     return std::nullopt;
   }
   Count(message);
@@ -164,8 +181,8 @@ void Publisher::Count(const ClientMessage& message) {
   Counters& counters = *sender_.counters;
   ++counters.published;
   counters.published_confirm += message.wants_confirm ? 1 : 0;
-  counters.published_bytes += message.body.size();
-  CountSize(&counters, message.body.size());
+  counters.published_bytes += message.size();
+  CountSize(&counters, message.size());
   if (!std::exchange(has_published_, true)) ++counters.publishers_begun;
 }
 
@@ -194,9 +211,10 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
     if (Refusal refusal = FindExchange(topology, exchange)) return refusal;
   }
   absl::StatusOr<queue::NewMessage> described =
-      DescribeMessage(*properties, message.body.size(), owner_);
+      DescribeMessage(*properties, message.size(), owner_);
   if (!described.ok()) return Checked::Refuse(ReplyCode::kPreconditionFailed, described.status());
   checked->description = *std::move(described);
+  checked->description.delay = message.delay;
   if (checked->is_moved()) {
     // The queue remembers the id if the message was here before it moved away.
     checked->description.deduplication_id = {};
@@ -222,11 +240,29 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   if (!properties->Has(amqp::Property::kReplyTo) || properties->reply_to() != kReplyQueue) {
     return std::nullopt;
   }
-  if (reply_address_ == nullptr) {
+  if (replies_ == nullptr) {
     return amqp::Refuse(ReplyCode::kPreconditionFailed, "fast reply consumer does not exist");
   }
-  checked->Change().reply_to = EncodeReplyName(*reply_address_);
+  checked->Change().reply_to = EncodeReplyName(replies_->address());
   return std::nullopt;
+}
+
+DirectoryResult<const ExchangeView*> FindExchangeToPublish(const Topology& topology,
+                                                           const std::string& vhost_name,
+                                                           std::string_view name,
+                                                           AccessCache* access) {
+  Refusal refusal = access->Check(topology, Right::kWrite, AccessCache::Kind::kExchange, name);
+  if (refusal) return *std::move(refusal);
+  const VhostView* const vhost = topology.FindVhost(vhost_name);
+  if (vhost == nullptr) return VhostIsDown(vhost_name);
+  const ExchangeView* const view = vhost->FindExchange(name);
+  if (view == nullptr) return NoSuch("exchange", name, vhost_name);
+  if (view->record().internal) {
+    return amqp::Refuse(ReplyCode::kAccessRefused,
+                        absl::StrCat("cannot publish to internal exchange '", base::Text(name),
+                                     "' in vhost '", vhost_name, "'"));
+  }
+  return view;
 }
 
 Refusal Publisher::FindExchange(const Topology& topology, std::string_view name) {
@@ -238,23 +274,15 @@ Refusal Publisher::FindExchange(const Topology& topology, std::string_view name)
     const NameScope scope{topology, vhost_name, sender_.platform->config->backend_of_plain_names};
     owner_ = ProducerOwner(cluster::Fingerprint(DistinctName(access.principal(), scope)));
   }
-  Refusal refusal = access.Check(topology, Right::kWrite, AccessCache::Kind::kExchange, name);
-  if (refusal) return refusal;
-  const VhostView* const vhost = topology.FindVhost(vhost_name);
-  if (vhost == nullptr) return VhostIsDown(vhost_name);
-  const ExchangeView* const view = vhost->FindExchange(name);
-  if (view == nullptr) return NoSuch("exchange", name, vhost_name);
-  if (view->record().internal) {
-    return amqp::Refuse(ReplyCode::kAccessRefused,
-                        absl::StrCat("cannot publish to internal exchange '", base::Text(name),
-                                     "' in vhost '", vhost_name, "'"));
-  }
+  const auto found = FindExchangeToPublish(topology, vhost_name, name, &access);
+  if (Refusal refusal = RefusalOf(found)) return refusal;
+  const ExchangeView* const view = std::get<const ExchangeView*>(found);
   exchange_ = {
       .topology = &topology,
       .version = topology.version(),
       .principal_version = principal_version,
       .name = std::string(name),
-      .vhost = vhost,
+      .vhost = topology.FindVhost(vhost_name),
       .view = view,
       .any_key = view->kind() != ExchangeKind::kTopic ||
                  access.Allows(topology, Right::kWrite, AccessCache::Kind::kEveryKey, name),
@@ -275,7 +303,8 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
                 .routing_key = message.routing_key,
                 .properties = checked.StoredProperties(&changed),
                 .has_deaths = checked.HasDeaths(),
-                .blind_keys = checked.keys.blind},
+                .blind_keys = checked.keys.blind,
+                .envelope = message.envelope},
        .keys = checked.keys.all,
        .properties = checked.properties,
        .body = message.body,
@@ -296,6 +325,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
         absl::StrCat("routing the message takes more than ", kRouteStepsMax,
                      " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
   }
+  if (Refusal refusal = message.delay > 0 ? CheckScheduling(routed) : std::nullopt) return refusal;
   // The last in line is the placeholder of this message; see PublishWithinQuota().
   if (const uint64_t cost = CountAsMessages(queues, routed.steps); cost > 1 && !waiting_.empty())
     waiting_.back().unpaid_messages = cost;
@@ -381,7 +411,8 @@ void Publisher::PublishReply(const Checked& checked) {
       address && sender_.platform->replies->SendReply(
                      *address, EncodeMessage({.exchange = message.exchange,
                                               .routing_key = message.routing_key,
-                                              .properties = checked.StoredProperties(&changed)},
+                                              .properties = checked.StoredProperties(&changed),
+                                              .envelope = message.envelope},
                                              message.body));
   if (!sent) {
     RecordLoss(message, message.mandatory ? LossReason::kReturned : LossReason::kUnroutable,
@@ -394,23 +425,12 @@ void Publisher::PublishReply(const Checked& checked) {
 }
 
 void Publisher::AwaitReplies() {
-  const ClientPlatform& platform = *sender_.platform;
-  reply_address_ =
-      std::make_unique<ReplyAddress>(ReplyAddress{.node = platform.node,
-                                                  .shard = platform.shard,
-                                                  .connection = sender_.client->id(),
-                                                  .channel = sender_.channel,
-                                                  .token = {platform.random(), platform.random()}});
-  platform.replies->Begin(*reply_address_);
-}
-
-void Publisher::EndReplies() {
-  if (reply_address_ != nullptr) sender_.platform->replies->End(*reply_address_);
-  reply_address_.reset();
+  replies_ =
+      std::make_unique<AwaitedReplies>(sender_.platform, sender_.client->id(), sender_.channel);
 }
 
 bool Publisher::IsReplyAddress(const ReplyAddress& address) const {
-  return reply_address_ != nullptr && *reply_address_ == address;
+  return replies_ != nullptr && replies_->address() == address;
 }
 
 }  // namespace warren::broker

@@ -22,6 +22,7 @@
 #include "broker/limits/vhost_quota.h"
 #include "broker/messages/message.h"
 #include "broker/ports/client.h"
+#include "broker/ports/directory.h"
 #include "broker/ports/lifetime.h"
 #include "broker/ports/platform.h"
 #include "broker/publishing/confirms.h"
@@ -29,6 +30,7 @@
 #include "broker/publishing/message_router.h"
 #include "broker/publishing/publish_handles.h"
 #include "broker/publishing/publish_pace.h"
+#include "broker/publishing/reply_to.h"
 
 namespace warren::broker {
 
@@ -45,7 +47,11 @@ struct ClientMessage {
   // to that queue alone, unchanged. Only for the node's own principal: the exchange and the routing
   // key are stored without any check.
   const std::string* moved_to = nullptr;
-  bool waits_at_quota = false;  // Otherwise a full vhost refuses it, if it wants a confirm.
+  bool waits_at_quota = false;     // Otherwise a full vhost refuses it, if it wants a confirm.
+  std::string_view envelope = {};  // See MessageHead.
+  queue::Span delay = 0;           // Until its queues make it available.
+
+  uint64_t size() const { return body.size() + envelope.size(); }  // See Message::size().
 };
 
 // A routed message with its queues.
@@ -54,6 +60,12 @@ struct OutgoingMessage {
   base::BytesChain content;
   std::vector<QueuePointer> to;
 };
+
+// Returns the exchange, if it exists and the client may publish to it. A decision may be pending.
+DirectoryResult<const ExchangeView*> FindExchangeToPublish(const Topology& topology,
+                                                           const std::string& vhost_name,
+                                                           std::string_view name,
+                                                           AccessCache* access);
 
 // Checks each message, routes it, sends it to its queues and collects their confirms. It also
 // counts and traces the messages, and implements the sending side of direct reply-to.
@@ -138,7 +150,7 @@ class Publisher final : public QueuePublisher {
   // Between these calls, messages may have the reply-to kReplyQueue. The answers arrive in
   // Client::OnReply().
   void AwaitReplies();
-  void EndReplies();
+  void EndReplies() { replies_.reset(); }
   bool IsReplyAddress(const ReplyAddress& address) const;
 
   void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
@@ -234,7 +246,7 @@ class Publisher final : public QueuePublisher {
   PublishPace pace_;
   base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.
   std::unique_ptr<PendingCommit> commit_;
-  std::unique_ptr<ReplyAddress> reply_address_;
+  std::unique_ptr<AwaitedReplies> replies_;
   Lifetime lifetime_;
 };
 

@@ -48,9 +48,9 @@ Refusal Publisher::PublishWithinQuota(const ClientMessage& message,
     return RefuseForQuota(obstacle_.cause);
   }
   waits_at_quota_ = message.waits_at_quota;
-  AddWaiting({.unpaid_bytes = message.properties.size() + message.body.size()});
+  AddWaiting({.unpaid_bytes = message.properties.size() + message.size()});
   state_ = State::kAwaitsRoom;
-  if (Refusal refusal = route()) return refusal;
+  Refusal refusal = route();  // The publisher can continue after it.
   if (!awaits_standby_) SendAllWaiting();
   // A slice would keep the whole read from the socket in memory, which is not charged.
   for (size_t i = waiting_.size(); i-- > 0 && waiting_[i].unpaid_bytes == 0;) {
@@ -60,7 +60,7 @@ Refusal Publisher::PublishWithinQuota(const ClientMessage& message,
   if (!waiting_.empty() && waiting_memory_.IsFarBeyondMemory())
     return RefuseForQuota(Quota::kMemoryBytes);
   if (MayContinue()) state_ = State::kReady;
-  return std::nullopt;
+  return refusal;
 }
 
 amqp::ReplyError Publisher::RefuseForQuota(Quota cause) const {

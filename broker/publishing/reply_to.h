@@ -25,6 +25,30 @@ inline bool IsReplyQueue(std::string_view name) {
 std::string EncodeReplyName(const ReplyAddress& address);
 std::optional<ReplyAddress> ParseReplyName(std::string_view name);
 
+// While it exists, the answers to its address arrive in Client::OnReply().
+class AwaitedReplies {
+ public:
+  // `platform` must outlive it.
+  AwaitedReplies(const ClientPlatform* platform, uint64_t connection, uint16_t channel)
+      : router_(*platform->replies),
+        address_{.node = platform->node,
+                 .shard = platform->shard,
+                 .connection = connection,
+                 .channel = channel,
+                 .token = {platform->random(), platform->random()}} {
+    router_.Begin(address_);
+  }
+  ~AwaitedReplies() { router_.End(address_); }
+  AwaitedReplies(const AwaitedReplies&) = delete;
+  AwaitedReplies& operator=(const AwaitedReplies&) = delete;
+
+  const ReplyAddress& address() const { return address_; }
+
+ private:
+  ReplyRouter& router_;
+  const ReplyAddress address_;
+};
+
 // Format: docs/formats/envelope.md.
 base::BytesChain EncodeReplyNote(const ReplyAddress& address, base::Bytes content);
 // Shares the memory of `note`. Returns nullopt for any other note.

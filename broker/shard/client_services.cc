@@ -38,6 +38,7 @@ void ClientServices::Provide(ClientPlatform* platform) {
   platform->access = &access_;
   platform->unfinished = &unfinished_;
   platform->exchange_watchers = &exchange_watchers_;
+  platform->converters = &converters_;
   platform->latencies = &latencies_;
 }
 

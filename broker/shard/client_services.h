@@ -4,6 +4,7 @@
 #include <string>
 
 #include "broker/access/access_cache.h"
+#include "broker/clients/converters.h"
 #include "broker/clients/exchange_watchers.h"
 #include "broker/clients/unfinished_bodies.h"
 #include "broker/ports/latencies.h"
@@ -31,6 +32,7 @@ class ClientServices {
   ShardAccess access_;
   UnfinishedBodies unfinished_;
   ExchangeWatchers exchange_watchers_;
+  Converters converters_;
   Latencies latencies_;
   ClientConfig config_;
   std::string cluster_name_;  // In config_.server_properties, like the next one.

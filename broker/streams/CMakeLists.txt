@@ -15,7 +15,7 @@ warren_library(
     subscriptions.cc writer.cc
   DEPS
     warren::broker_stream_machine
-    warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::publishing
+    warren::amqp10_conversion warren::amqp10_filters warren::broker_message warren::broker_ports warren::broker_queues warren::publishing
     warren::queue warren::replication warren::standby warren::stream absl::btree absl::flat_hash_set absl::statusor absl::strings)
 
 warren_test(

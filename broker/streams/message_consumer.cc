@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "broker/messages/message.h"
+#include "formats/amqp10/conversion/envelope.h"
+#include "formats/amqp10/filters/filter.h"
 
 namespace warren::broker::streams {
 namespace {
@@ -78,6 +80,11 @@ void MessageConsumer::Grant(uint32_t credit) {
 
 void MessageConsumer::Drain(uint32_t credit) {
   is_draining_ = true;
+  drains_to_end_ = credit > 0 && subscription_ != nullptr;
+  if (drains_to_end_) {
+    subscription_->ForgetEnd();
+    subscription_->FindEnd([this] { DeliverLater(); });
+  }
   Grant(credit);
 }
 
@@ -122,6 +129,42 @@ std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message, 
   return std::nullopt;
 }
 
+std::optional<base::Bytes> MessageConsumer::Convert(const base::Bytes& stored,
+                                                    stream::Offset offset, uint64_t* steps) const {
+  amqp10::Sections sections;
+  const bool is_amqp =
+      amqp10::Sections::Parse(stored.view(), &sections) == amqp10::SectionsFault::kNone;
+  if (!is_amqp) sections = amqp10::Sections();
+  *steps += kStepsPerMessage + kStepsPerParsedByte * sections.ParsedBytes(stored.size());
+  if (selection_.filter != nullptr) {
+    amqp10::Filter::Work work{
+        .now_ms = absl::ToUnixMillis(platform_.caller->context().shard->clock().WallNow())};
+    const bool is_selected = selection_.filter->Selects(sections, &work);
+    *steps += work.steps;
+    if (!is_selected) return std::nullopt;
+  }
+  const amqp10::Amqp091Message message = platform_.shard->to_amqp091.Convert(
+      stored, is_amqp ? &sections : nullptr,
+      {.default_routing_key = platform_.handle->queue()->name,
+       .stream_offset = offset.value(),
+       .properties_bytes_max = selection_.properties_bytes_max});
+  std::string envelope;
+  if (selection_.wants_envelopes && sections.body_sections > 0 &&
+      sections.body_sections <= amqp10::kBodySectionsMax &&
+      amqp10::HasValidTextInSections(stored.view()))
+    amqp10::Envelope::Encode(stored.view(), sections, /*arrived_ms=*/0, &envelope);
+  return EncodeMessage({.exchange = message.exchange,
+                        .routing_key = message.routing_key,
+                        .properties = message.properties,
+                        .envelope = envelope},
+                       base::BytesChain(message.body));
+}
+
+bool MessageConsumer::IsDrained() const {
+  return !drains_to_end_ || credit_ == 0 || bytes_since_grant_ >= queue::kBytesPerGrantMax ||
+         subscription_->IsAtEnd();
+}
+
 void MessageConsumer::DeliverLater() {
   if (std::exchange(is_delivery_due_, true)) return;
   VhostTurns::Task deliver = lifetime_.Guard([this] {
@@ -153,19 +196,13 @@ void MessageConsumer::Deliver() {
         selection_.filter_values.empty()) {
       consumer_->OnSkipped(next_.value(), record->offset - next_);
     }
-    const amqp10::Amqp091Message message = platform_.shard->to_amqp091.Convert(
-        stored, {.default_routing_key = platform_.handle->queue()->name,
-                 .stream_offset = record->offset.value(),
-                 .properties_bytes_max = selection_.properties_bytes_max});
     next_ = record->offset + 1;
+    std::optional<base::Bytes> content = Convert(stored, record->offset, &steps);
+    if (!content) continue;
     messages.push_back(
-        {.key = queue::OrderKey(next_.value()),
-         .content = EncodeMessage({message.exchange, message.routing_key, message.properties},
-                                  base::BytesChain(message.body)),
-         .era = era});
+        {.key = queue::OrderKey(next_.value()), .content = *std::move(content), .era = era});
     if (!selection_.resume_as.empty()) unacknowledged_.Insert(record->offset.value());
     --credit_;
-    steps += kStepsPerMessage + kStepsPerParsedByte * message.parsed_bytes;
     bytes += messages.back().content.size();
     bytes_since_grant_ += messages.back().content.size();
   }
@@ -174,7 +211,11 @@ void MessageConsumer::Deliver() {
     if (!has_time() || is_draining_) DeliverLater();
     platform_.traffic->delivered += messages.size();
     consumer_->OnDelivered(*platform_.handle, messages);
-  } else if (std::exchange(is_draining_, false)) {
+  } else if (!has_time()) {
+    DeliverLater();
+  } else if (is_draining_ && IsDrained()) {
+    is_draining_ = false;
+    subscription_->ForgetEnd();
     credit_ = 0;
     consumer_->OnDrained(*platform_.handle);
   }

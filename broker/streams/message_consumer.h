@@ -47,6 +47,10 @@ class MessageConsumer final : private StreamSubscription::Listener {
   void StartAt(const stream::OffsetSpec& start);
   // Returns the next message, and sets its bytes and its era. Adds its work to `steps`.
   std::optional<stream::Record> NextRecord(base::Bytes* message, queue::Era* era, uint64_t* steps);
+  // Returns the message in the format of queues, or nullopt if the filter refuses it.
+  std::optional<base::Bytes> Convert(const base::Bytes& stored, stream::Offset offset,
+                                     uint64_t* steps) const;
+  bool IsDrained() const;
   void DeliverLater();
   void Deliver();
   void StorePosition();
@@ -64,6 +68,7 @@ class MessageConsumer final : private StreamSubscription::Listener {
   uint64_t credit_ = 0;
   uint64_t bytes_since_grant_ = 0;
   bool is_draining_ = false;
+  bool drains_to_end_ = false;  // Otherwise only the chunks that have been read count.
   bool is_delivery_due_ = false;
   base::IntervalSet unacknowledged_;  // Offsets; only for a consumer that resumes.
   Lifetime lifetime_;

@@ -95,6 +95,24 @@ void Subscription::OnLocated(const absl::StatusOr<LocateResult>& found) {
   listener_->OnStarted(found->message);
 }
 
+// A stream without a leader has nothing to read for now.
+void Subscription::FindEnd(base::Callback<void()> found) {
+  using Located = absl::StatusOr<LocateResult>;
+  auto find_next = [this, found = std::move(found)](const Located& last) mutable {
+    auto compare = [this, last, then = std::move(found)](const Located& next) mutable {
+      const bool has_chunks = last.ok() && next.ok() && last->message < next->message;
+      end_ = has_chunks ? last->chunk.index + 1 : raft::Index();
+      then();
+    };
+    owner_.writer_.AskNow<LocateResult>(LocateCall{stream::NamedOffset::kNext},
+                                        finding_end_.Guard(std::move(compare)));
+  };
+  owner_.writer_.CatchUp(finding_end_.Guard([this, then = std::move(find_next)](CaughtUp) mutable {
+    owner_.writer_.AskNow<LocateResult>(LocateCall{stream::NamedOffset::kLast},
+                                        finding_end_.Guard(std::move(then)));
+  }));
+}
+
 void Subscription::Stop() {
   StopReading();
   if (turn_ <= released_) return;
@@ -276,7 +294,7 @@ void Subscription::OnRead(absl::StatusOr<ReadResult> result) {
   const bool has_new_chunks = was_empty && !chunks_.empty();
   // The log is read while the listener sends these chunks, unless it has not taken the last ones.
   if (chunks_.empty() || (was_empty && is_behind)) Read();
-  if (has_new_chunks) listener_->OnChunks();
+  if (has_new_chunks || IsAtEnd()) listener_->OnChunks();
 }
 
 void Subscription::OnRole(const WatchResult::Role* role) {

@@ -33,6 +33,16 @@ class Subscription final : public StreamSubscription {
   // consumer of single messages that needs none before `wanted`: from now on, a chunk may be
   // replaced by a part of it, which has no CRC. The whole chunk then follows again.
   const StreamChunk* Peek(stream::Offset wanted);
+  // Asks where the stream ends now, and then calls `found`. From then until ForgetEnd(), the
+  // listener gets OnChunks() also after a read whose chunks were all filtered out.
+  void FindEnd(base::Callback<void()> found);
+  bool IsAtEnd() const {
+    return end_ && next_read_ && chunks_.empty() && next_read_->from >= *end_;
+  }
+  void ForgetEnd() {
+    finding_end_.End();
+    end_.reset();
+  }
 
  private:
   friend class Subscriptions;
@@ -78,6 +88,8 @@ class Subscription final : public StreamSubscription {
   stream::Offset unread_;                      // Earlier chunks were returned before.
   std::optional<stream::Offset> wanted_;       // See Peek().
   stream::Offset last_chunk_;
+  std::optional<raft::Index> end_;  // After the entry of the last chunk; see FindEnd().
+  Lifetime finding_end_;
   Lifetime start_;  // Of the latest Start().
 
   raft::Index turn_;               // The latest one that the listener has had.

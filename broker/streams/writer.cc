@@ -143,13 +143,18 @@ void Writer::Convert(QueuePublisher* publisher, PublishTicket ticket, queue::New
   if (!parsed.ok() || message.delay > 0) return Refuse(publisher, ticket, queue::Refusal::kNone);
   const amqp::PropertiesView properties =
       amqp::PropertiesView::Parse(parsed->properties()).value_or(amqp::PropertiesView());
-  const base::BytesChain body(parsed->body());
+  base::BytesChain body(parsed->body());
   if (open_.call.time) Seal();
+  const auto envelope = amqp10::Envelope::Parse(parsed->envelope(), body.size());
   const std::string_view head = platform_.shard->from_amqp091.Convert(
-      parsed->exchange(), parsed->routing_key(), properties, body);
+      parsed->exchange(), parsed->routing_key(), properties, body,
+      {.envelope = envelope ? &*envelope : nullptr,
+       .has_deaths = envelope && parsed->has_deaths()});
+  if (envelope) body = envelope->AfterFirstPrefix(std::move(body));
   const bool parses_body = properties.Text(amqp::Property::kType) == amqp10::kEncodedBodyType;
   const uint64_t steps =
-      parsed->properties().size() + kStepsPerHeader * platform_.shard->from_amqp091.header_count() +
+      parsed->properties().size() + kStepsPerEncodedByte * parsed->envelope().size() +
+      kStepsPerHeader * platform_.shard->from_amqp091.header_count() +
       (parses_body ? kStepsPerEncodedByte * body.size() : body.size() / kCopiedBytesPerStep);
   platform_.shard->writing.Count(caller_.queue()->vhost, steps);
 

@@ -26,6 +26,7 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   platform_.authenticator = &authenticator_;
   platform_.access = &access_;
   platform_.unfinished = &unfinished_;
+  platform_.converters = &converters_;
   platform_.exchange_watchers = &exchange_watchers_;
   platform_.latencies = &latencies_;
   platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };

@@ -15,6 +15,7 @@
 #include "base/monotonic_time.h"
 #include "base/rng.h"
 #include "broker/access/access_cache.h"
+#include "broker/clients/converters.h"
 #include "broker/clients/exchange_watchers.h"
 #include "broker/clients/unfinished_bodies.h"
 #include "broker/dead_letters/dead_letter_publisher.h"
@@ -110,6 +111,7 @@ class InMemoryBroker {
   std::atomic<uint64_t> unfinished_of_node_ = 0;
   UnfinishedBodies unfinished_{&unfinished_of_node_};
   ExchangeWatchers exchange_watchers_;
+  Converters converters_;
   Latencies latencies_;
   base::ManualClock loss_clock_;
   ClientPlatform platform_;

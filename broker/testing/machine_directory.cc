@@ -82,6 +82,7 @@ QueueDeclared MachineDirectory::Look(std::shared_ptr<const cluster::Queue> queue
   QueueDeclared declared{.queue = std::move(queue)};
   if (const queue::Machine* machine = handles_->Find(declared.queue->group)) {
     declared.messages = machine->GetCounts().ready;
+    declared.leader = cluster::NodeId(1);
     declared.retrying = machine->GetCounts().retrying;
     declared.consumers = static_cast<uint32_t>(machine->GetCounts().consumers);
   }
@@ -132,6 +133,13 @@ void MachineDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
     const uint64_t messages = Look(queue).messages;
     handles_->Purge(queue->group);
     done(MessagesGone{.messages = messages});
+  });
+}
+
+void MachineDirectory::FindBindings(cluster::Binding like, ResultFn<Bindings> done) {
+  asked_.emplace_back([this, like = std::move(like), done = std::move(done)]() mutable {
+    const cluster::VhostContent* const vhost = catalog_.state().FindVhost(like.vhost);
+    done(vhost == nullptr ? Bindings() : vhost->bindings.WithAnyArguments(like));
   });
 }
 

@@ -32,6 +32,7 @@ class MachineDirectory final : public Directory {
                      DeleteConditions conditions, ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                   ResultFn<MessagesGone> done) override;
+  void FindBindings(cluster::Binding like, ResultFn<Bindings> done) override;
   void SubmitAs(const std::string& user, cluster::Command command, ResultFn<Changed> done) override;
 
   // Answers one request. Returns false if there is none.

@@ -99,6 +99,19 @@ std::vector<std::shared_ptr<const Binding>> BindingIndex::ToDestination(
   return Range(by_destination_, Destination{kind, destination});
 }
 
+std::vector<std::shared_ptr<const Binding>> BindingIndex::WithAnyArguments(
+    const Binding& like) const {
+  std::vector<std::shared_ptr<const Binding>> found;
+  for (auto at = by_source_.lower_bound(like); at != by_source_.end(); ++at) {
+    const Binding& each = **at;
+    if (each.source != like.source || each.kind != like.kind ||
+        each.destination != like.destination || each.key != like.key)
+      break;
+    found.push_back(*at);
+  }
+  return found;
+}
+
 void BindingIndex::ForEach(
     absl::FunctionRef<void(const std::shared_ptr<const Binding>&)> visit) const {
   for (const auto& binding : by_source_) visit(binding);

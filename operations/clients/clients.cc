@@ -34,6 +34,7 @@ api::Connection ToRow(const broker::ConnectionRow& connection, const std::string
     row.set_port(connection.peer.local_port);
   }
   row.set_protocol(connection.protocol);
+  row.set_container_id(connection.container_id);
   row.set_auth_mechanism(connection.mechanism);
   row.set_ssl(connection.peer.tls);
   row.set_ssl_protocol(connection.peer.tls_version);
@@ -148,6 +149,7 @@ std::map<ChannelKey, reports::Channel> OwnChannels(const Context& context) {
     reports::Channel& channel = channels[{each.connection, each.number}];
     *channel.mutable_row() = ToRow(each, context.name());
     PutClient(context, each.peer, each.connection, &channel);
+    if (!each.session.empty()) *channel.mutable_session() = ToTable(each.session.Unpack());
   }
   return channels;
 }

@@ -71,14 +71,15 @@ BatchPublisher::Copy CopyForSource(const broker::Message& stored,
     key = death.routing_keys.empty() ? stored.routing_key() : death.routing_keys.front();
   }
   BatchPublisher::Copy copy;
-  copy.message.size = static_cast<uint32_t>(stored.body().size());
+  copy.message.size = stored.size();
   copy.message.persistent = properties.delivery_mode() == amqp::kPersistent;
   copy.message.priority = properties.priority();
   copy.content = broker::PackMessage({.exchange = exchange,
                                       .routing_key = key,
                                       .properties = stored.properties(),
                                       .has_deaths = stored.has_deaths(),
-                                      .blind_keys = blind_keys},
+                                      .blind_keys = blind_keys,
+                                      .envelope = stored.envelope()},
                                      base::BytesChain(stored.body()));
   return copy;
 }
@@ -192,7 +193,7 @@ class Redriver {
     if (target_) {
       WARREN_ASSIGN_OR_RETURN(
           queue::NewMessage same,
-          broker::DescribeMessage(properties, stored.body().size(), broker::ProducerOwner()));
+          broker::DescribeMessage(properties, stored.size(), broker::ProducerOwner()));
       selected_.push_back(
           {.source = *target_,
            .letter = {.era = message.era,

@@ -274,7 +274,7 @@ struct Reply {
   // should stop its use, and repeat the removal within a second.
   absl::StatusCode code = absl::StatusCode::kOk;
   std::string text;  // The reason for a failure, for display.
-  NodeId leader;     // With UNAVAILABLE: the current leader, if known.
+  NodeId leader;     // With UNAVAILABLE: the current leader, if known. With OK: who answered.
   Answer answer;
   friend bool operator==(const Reply&, const Reply&) = default;
 };

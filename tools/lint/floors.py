@@ -98,7 +98,6 @@ ONLY_IN_TESTS = [
     "amqp/client/co.h:Writable",
     "amqp/methods.h:HasContent",
     "amqp/methods.h:MethodName",
-    "formats/amqp10/writer.h:BeginArray",
     "formats/amqp10/writer.h:Char",
     "formats/stream/chunk.h:ParseChunk",
     "raft/core/core.h:TakeNotes",

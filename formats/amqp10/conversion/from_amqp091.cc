@@ -61,17 +61,6 @@ void WriteArrayAsList(std::string_view values, Writer* writer) {
   writer->End(list);
 }
 
-void WriteTableAsMap(std::string_view fields, Writer* writer) {
-  const Writer::Open map = writer->BeginMap();
-  amqp::TableView(fields).ForEach([writer](std::string_view name, char tag, std::string_view raw) {
-    if (!base::IsUtf8(name)) return true;
-    writer->Symbol(name);
-    WriteFieldValue(tag, raw, writer);
-    return true;
-  });
-  writer->End(map);
-}
-
 // Requires: the value is part of a valid table.
 void WriteFieldValue(char tag, std::string_view raw, Writer* writer) {
   amqp::WireReader reader(raw);
@@ -113,13 +102,15 @@ void WriteFieldValue(char tag, std::string_view raw, Writer* writer) {
     case 'A':
       return WriteArrayAsList(reader.LongString(), writer);
     case 'F':
-      return WriteTableAsMap(reader.LongString(), writer);
+      return WriteTable(amqp::TableView(reader.LongString()), Type::kSymbol, writer);
     default:
       return writer->Null();
   }
 }
 
-void WriteHeaderSection(const amqp::PropertiesView& properties, Writer* writer) {
+void WriteHeaderSection(const amqp::PropertiesView& properties, const FromAmqp091::Options& options,
+                        Writer* writer) {
+  const FromAmqp091::Delivery* const delivery = options.delivery;
   DescribeSection(Section::kHeader, writer);
   const Writer::Open list = writer->BeginList();
   writer->Bool(properties.delivery_mode() == amqp::kPersistent);
@@ -127,8 +118,71 @@ void WriteHeaderSection(const amqp::PropertiesView& properties, Writer* writer) 
   priority ? writer->Ubyte(*priority) : writer->Null();
   const std::optional<std::string_view> expiration = properties.expiration();
   uint32_t ttl = 0;
-  if (expiration && absl::SimpleAtoi(base::Text(*expiration), &ttl)) writer->Uint(ttl);
+  const bool has_ttl = expiration && absl::SimpleAtoi(base::Text(*expiration), &ttl);
+  const uint64_t arrived_ms = options.envelope == nullptr ? 0 : options.envelope->arrived_ms;
+  // The rest is at least 1, because some clients take 0 for no limit.
+  if (ttl > 0 && arrived_ms > 0 && delivery != nullptr && delivery->now_ms > arrived_ms)
+    ttl -= static_cast<uint32_t>(std::min<uint64_t>(ttl - 1, delivery->now_ms - arrived_ms));
+  has_ttl ? writer->Uint(ttl) : writer->Null();
+  if (delivery != nullptr) {
+    writer->Bool(delivery->is_first && !options.has_deaths);
+    writer->Uint(delivery->failures);
+  }
   writer->EndFields(list);
+}
+
+bool IsDeathMark(std::string_view name) {
+  return name.starts_with("x-first-death-") || name.starts_with("x-last-death-");
+}
+
+std::string_view TextOrEmpty(const amqp::Value& value) {
+  const std::string* const text = value.AsString();
+  return text != nullptr && base::IsUtf8(*text) ? std::string_view(*text) : "";
+}
+
+// x-death has no time of the last death, so that is known only if it is also the first one.
+void WriteDeathField(const amqp::Table& death, const amqp::Table::Field& field, Writer* writer) {
+  const auto& [name, value] = field;
+  uint32_t ttl = 0;
+  if (name == "queue" || name == "exchange" || name == "reason") {
+    writer->Symbol(name);
+    name == "reason" ? writer->Symbol(TextOrEmpty(value)) : writer->String(TextOrEmpty(value));
+  } else if (name == "count") {
+    writer->Symbol(name);
+    writer->Ulong(static_cast<uint64_t>(value.AsInteger().value_or(1)));
+  } else if (name == "routing-keys" && value.AsArray() != nullptr) {
+    writer->Symbol(name);
+    const Writer::Open keys = writer->BeginArray(Type::kString);
+    for (const amqp::Value& key : *value.AsArray()) writer->String(TextOrEmpty(key));
+    writer->End(keys);
+  } else if (name == "original-expiration" &&
+             absl::SimpleAtoi(base::Text(TextOrEmpty(value)), &ttl)) {
+    writer->Symbol("ttl");
+    writer->Uint(ttl);
+  } else if (const auto* const time = std::get_if<amqp::Timestamp>(&value.data);
+             time && name == "time") {
+    const amqp::Value* const count = death.Find("count");
+    writer->Symbol("first-time");
+    writer->Timestamp(MillisecondsOf(time->seconds).value_or(0));
+    if (count == nullptr || count->AsInteger() != 1) return;
+    writer->Symbol("last-time");
+    writer->Timestamp(MillisecondsOf(time->seconds).value_or(0));
+  }
+}
+
+void WriteDeaths(const amqp::PropertiesView& properties, Writer* writer) {
+  const std::optional<amqp::Value> deaths =
+      properties.headers().value_or(amqp::TableView()).Find(kDeathsHeader);
+  if (!deaths || deaths->AsArray() == nullptr) return;
+  writer->Symbol(kDeathsAnnotation);
+  const Writer::Open array = writer->BeginArray(Type::kMap);
+  for (const amqp::Value& each : *deaths->AsArray()) {
+    if (each.AsTable() == nullptr) continue;
+    const Writer::Open map = writer->BeginMap();
+    for (const auto& field : *each.AsTable()) WriteDeathField(*each.AsTable(), field, writer);
+    writer->End(map);
+  }
+  writer->End(array);
 }
 
 void WriteId(std::optional<std::string_view> id, Writer* writer) {
@@ -153,22 +207,36 @@ bool HasFieldOfPropertiesSection(const amqp::PropertiesView& properties) {
 bool HasOnlyBodySections(const base::BytesChain& body) {
   const base::Bytes bytes = body.Flatten();
   Sections sections;
-  return !bytes.empty() && Sections::Parse(bytes.view(), &sections) == SectionsFault::kNone &&
-         sections.body.size() == bytes.size();
+  return !bytes.empty() &&
+         Sections::Parse(bytes.view(), &sections, kMessageElementsMax) == SectionsFault::kNone &&
+         sections.body.size() == bytes.size() && HasValidTextInSections(bytes.view());
 }
 
 }  // namespace
 
+void WriteTable(amqp::TableView table, Type key_type, Writer* writer) {
+  const Writer::Open map = writer->BeginMap();
+  table.ForEach([&](std::string_view name, char tag, std::string_view raw) {
+    if (!base::IsUtf8(name)) return true;
+    key_type == Type::kSymbol ? writer->Symbol(name) : writer->String(name);
+    WriteFieldValue(tag, raw, writer);
+    return true;
+  });
+  writer->End(map);
+}
+
 std::string_view FromAmqp091::Convert(std::string_view exchange, std::string_view routing_key,
                                       const amqp::PropertiesView& properties,
-                                      const base::BytesChain& body) {
+                                      const base::BytesChain& body, const Options& options) {
+  const Envelope* const envelope = options.envelope;
   out_.clear();
   Writer writer(&out_);
   CollectFields(properties);
-  const std::optional<std::string_view> type = properties.Text(amqp::Property::kType);
+  const std::optional<std::string_view> type =
+      envelope == nullptr ? properties.Text(amqp::Property::kType) : std::nullopt;
   const bool is_body_encoded = type == kEncodedBodyType && HasOnlyBodySections(body);
 
-  WriteHeaderSection(properties, &writer);
+  WriteHeaderSection(properties, options, &writer);
 
   DescribeSection(Section::kMessageAnnotations, &writer);
   const Writer::Open annotations = writer.BeginMap();
@@ -180,8 +248,15 @@ std::string_view FromAmqp091::Convert(std::string_view exchange, std::string_vie
     writer.Symbol(kTypeAnnotation);
     WriteStringOrBinary(*type, &writer);
   }
-  WriteAnnotationFields(&writer);
+  if (options.has_deaths) WriteDeaths(properties, &writer);
+  if (options.delivery != nullptr && options.delivery->stream_offset) {
+    writer.Symbol(kStreamOffsetName);
+    writer.Long(static_cast<int64_t>(*options.delivery->stream_offset));
+  }
+  envelope == nullptr ? WriteAnnotationFields(options, &writer)
+                      : WriteAnnotationsOfEnvelope(options, &writer);
   writer.End(annotations);
+  if (envelope != nullptr) return out_.append(envelope->head).append(envelope->FirstPrefix());
 
   if (HasFieldOfPropertiesSection(properties)) WriteProperties(properties, &writer);
   WriteApplicationProperties(&writer);
@@ -211,11 +286,53 @@ void FromAmqp091::CollectFields(const amqp::PropertiesView& properties) {
   fields_.erase(std::unique(fields_.begin(), fields_.end(), same_name), fields_.end());
 }
 
-void FromAmqp091::WriteAnnotationFields(Writer* writer) const {
+const FromAmqp091::Field* FromAmqp091::FindField(std::string_view name) const {
+  const auto found = std::ranges::lower_bound(fields_, name, {}, &Field::name);
+  return found != fields_.end() && found->name == name ? &*found : nullptr;
+}
+
+bool FromAmqp091::IsWrittenByBroker(std::string_view annotation, const Options& options) const {
+  if (annotation == kStreamOffsetName)
+    return options.delivery != nullptr && options.delivery->stream_offset;
+  if (annotation == kDeathsAnnotation || annotation == kDeathsHeader) return options.has_deaths;
+  return annotation == kExchangeAnnotation || annotation == kRoutingKeyAnnotation;
+}
+
+// Dead-lettering and interceptors change only the headers, so these replace the publisher's values.
+void FromAmqp091::WriteAnnotationsOfEnvelope(const Options& options, Writer* writer) const {
+  constexpr std::string_view kReceivedTime = "x-opt-rabbitmq-received-time";
+  const auto is_in_headers = [&options](std::string_view name) {
+    return name == "x-routed-by" || (options.has_deaths && IsDeathMark(name));
+  };
+  for (const auto& [name, tag, raw] : fields_) {
+    if (!is_in_headers(name)) continue;
+    writer->Symbol(name);
+    WriteFieldValue(tag, raw, writer);
+  }
+  const Field* time = FindField("timestamp_in_ms");
+  if (time != nullptr && time->tag != 'l') time = nullptr;
+  if (time != nullptr) {
+    writer->Symbol(kReceivedTime);
+    writer->Timestamp(static_cast<int64_t>(amqp::WireReader(time->raw).LongLong()));
+  }
+  const Value map = Decoder(options.envelope->annotations).Next().value_or(Value());
+  for (Elements elements = map.elements(); !elements.AtEnd();) {
+    const Value key = elements.Next();
+    const Value value = elements.Next();
+    const std::string_view name = key.AsText().value_or("");
+    const bool is_replaced = is_in_headers(name) || (time != nullptr && name == kReceivedTime) ||
+                             (name == kCcAnnotation && FindField(kCcHeader) == nullptr);
+    if (is_replaced || IsWrittenByBroker(name, options) || IsOfProducer(name)) continue;
+    writer->Copy(key);
+    writer->Copy(value);
+  }
+}
+
+void FromAmqp091::WriteAnnotationFields(const Options& options, Writer* writer) const {
   for (const auto& [name, tag, raw] : fields_) {
     const bool is_cc = name == kCcHeader && tag == 'A';
-    const bool is_reserved = name == kExchangeAnnotation || name == kRoutingKeyAnnotation ||
-                             name == kTypeAnnotation || name == kCcAnnotation;
+    const bool is_reserved =
+        IsWrittenByBroker(name, options) || name == kTypeAnnotation || name == kCcAnnotation;
     if (!is_cc && (is_reserved || !name.starts_with(kAnnotationPrefix))) continue;
     writer->Symbol(is_cc ? kCcAnnotation : name);
     WriteFieldValue(tag, raw, writer);

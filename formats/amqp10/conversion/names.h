@@ -16,10 +16,19 @@ inline constexpr std::string_view kTypeAnnotation = "x-basic-type";
 inline constexpr std::string_view kCcAnnotation = "x-cc";
 
 inline constexpr std::string_view kCcHeader = "CC";
+inline constexpr std::string_view kDeathsAnnotation = "x-opt-deaths";
+inline constexpr std::string_view kDeathsHeader = "x-death";
+inline constexpr std::string_view kStreamOffsetName = "x-stream-offset";
 inline constexpr std::string_view kAnnotationPrefix = "x-";
 inline constexpr std::string_view kQueueAddressPrefix = "/queues/";
 // The `type` property of an AMQP 0-9-1 message whose body consists of encoded sections.
 inline constexpr std::string_view kEncodedBodyType = "amqp-1.0";
+
+// Returns whether a header or an annotation with this name numbers the messages of a producer. No
+// consumer may get it: its own messages would count as duplicates.
+inline bool IsOfProducer(std::string_view name) {
+  return name.starts_with("x-warren-producer-") || name.starts_with("x-warren-position");
+}
 
 // "urn:uuid:" and 36 characters, as in RFC 4122.
 using UuidUrn = std::array<char, 45>;

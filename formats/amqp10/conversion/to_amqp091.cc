@@ -13,7 +13,6 @@
 namespace warren::amqp10 {
 namespace {
 
-constexpr std::string_view kStreamOffsetHeader = "x-stream-offset";
 // Leaves room for x-stream-offset and the two ids.
 constexpr size_t kCollectedFieldsMax = amqp::kTableFieldsMax - 3;
 
@@ -40,23 +39,27 @@ std::string_view ShortName(const Value& name, std::string_view otherwise) {
 Amqp091Message ToAmqp091::Convert(const base::Bytes& message, const Options& options) {
   Sections sections;
   const bool is_amqp = Sections::Parse(message.view(), &sections) == SectionsFault::kNone;
-  if (!is_amqp) sections = Sections();
+  return Convert(message, is_amqp ? &sections : nullptr, options);
+}
+
+Amqp091Message ToAmqp091::Convert(const base::Bytes& message, const Sections* parsed,
+                                  const Options& options) {
+  static constexpr Sections kNone = {};
+  const bool is_amqp = parsed != nullptr;
+  const Sections& sections = is_amqp ? *parsed : kNone;
 
   fields_.clear();
   const Annotations annotations = CollectAnnotations(sections.message_annotations);
-  CollectApplicationProperties(sections.application_properties);
+  CollectApplicationProperties(sections.application_properties, options);
   flags_ = 0;
   out_.assign(sizeof(flags_), '\0');
-  PutAllButHeaders(sections, annotations);
+  PutAllButHeaders(sections, annotations, options);
   InsertHeaders(options);
   amqp::PutInteger(out_.data(), flags_);
-  const bool is_opaque =
-      is_amqp && sections.body_kind == Section::kData && sections.body_sections == 1;
   return {.exchange = ShortName(annotations.exchange, ""),
           .routing_key = ShortName(annotations.routing_key, options.default_routing_key),
           .properties = out_,
-          .body = is_amqp ? BodyOf(message, sections) : message,
-          .parsed_bytes = message.size() - (is_opaque ? sections.body.size() : 0)};
+          .body = is_amqp ? BodyOf(message, sections) : message};
 }
 
 void ToAmqp091::AddField(std::string_view name, Origin origin, const Value& value) {
@@ -75,8 +78,8 @@ ToAmqp091::Annotations ToAmqp091::CollectAnnotations(const Value& map) {
       annotations.routing_key = value;
     } else if (name == kCcAnnotation) {
       AddField(kCcHeader, Origin::kAnnotation, value);
-    } else if (name == "x-opt-deaths") {
-      AddField("x-death", Origin::kDeaths, value);
+    } else if (name == kDeathsAnnotation) {
+      AddField(kDeathsHeader, Origin::kDeaths, value);
     } else if (name.starts_with("x-basic-")) {
       if (name == kTypeAnnotation) annotations.type = value;
       if (name == "x-basic-delivery-mode") annotations.delivery_mode = value;
@@ -89,11 +92,14 @@ ToAmqp091::Annotations ToAmqp091::CollectAnnotations(const Value& map) {
   return annotations;
 }
 
-void ToAmqp091::CollectApplicationProperties(const Value& map) {
+void ToAmqp091::CollectApplicationProperties(const Value& map, const Options& options) {
   for (Elements elements = map.elements(); !elements.AtEnd();) {
     const std::optional<std::string_view> name = elements.Next().AsText();
     const Value value = elements.Next();
-    if (name) AddField(*name, Origin::kApplicationProperty, value);
+    if (!name ||
+        (options.is_published && (name == kCcHeader || name == "BCC" || IsOfProducer(*name))))
+      continue;
+    AddField(*name, Origin::kApplicationProperty, value);
   }
 }
 
@@ -136,7 +142,8 @@ void ToAmqp091::PutReplyTo(const Value& address) {
   PutText(amqp::Property::kReplyTo, decoded ? std::string_view(*decoded) : *text);
 }
 
-void ToAmqp091::PutAllButHeaders(const Sections& sections, const Annotations& annotations) {
+void ToAmqp091::PutAllButHeaders(const Sections& sections, const Annotations& annotations,
+                                 const Options& options) {
   using amqp::Property;
   const bool has_header = !sections.header.is_null();
   const Header header = Header::Of(sections.header);
@@ -146,14 +153,16 @@ void ToAmqp091::PutAllButHeaders(const Sections& sections, const Annotations& an
   PutText(Property::kContentEncoding, properties.content_encoding.AsBytes());
   headers_at_ = out_.size();
   if (const std::optional<bool> is_durable = header.durable.AsBool()) {
-    PutOctet(Property::kDeliveryMode, *is_durable ? amqp::kPersistent : 1);
+    if (*is_durable || !options.is_published)
+      PutOctet(Property::kDeliveryMode, *is_durable ? amqp::kPersistent : 1);
   } else if (!has_header) {
     PutOctet(Property::kDeliveryMode, annotations.delivery_mode.AsUnsigned());
   }
   PutOctet(Property::kPriority, (has_header ? header.priority : annotations.priority).AsUnsigned());
   PutId(Property::kCorrelationId, "x-correlation-id", properties.correlation_id);
   PutReplyTo(properties.reply_to);
-  if (const std::optional<uint64_t> ttl = header.ttl.AsUnsigned()) {
+  if (const std::optional<uint64_t> ttl =
+          options.ttl_ms ? options.ttl_ms : header.ttl.AsUnsigned()) {
     PutDecimal(Property::kExpiration, *ttl);
   } else if (!has_header) {
     PutText(Property::kExpiration, annotations.expiration.AsBytes());
@@ -181,7 +190,7 @@ void ToAmqp091::PutAllButHeaders(const Sections& sections, const Annotations& an
 
 // The headers are written last, because they get the room that the other properties leave.
 void ToAmqp091::InsertHeaders(const Options& options) {
-  if (options.stream_offset) AddField(kStreamOffsetHeader, Origin::kOffset, Value());
+  if (options.stream_offset) AddField(kStreamOffsetName, Origin::kOffset, Value());
   std::sort(fields_.begin(), fields_.end(), [](const Field& a, const Field& b) {
     return std::tie(a.name, a.origin, a.position) < std::tie(b.name, b.origin, b.position);
   });
@@ -190,7 +199,7 @@ void ToAmqp091::InsertHeaders(const Options& options) {
 
   const size_t room =
       std::max<size_t>(options.properties_bytes_max, kPropertiesBytesMin) - out_.size();
-  size_t reserved = options.stream_offset ? TableWriter::LongFieldSize(kStreamOffsetHeader) : 0;
+  size_t reserved = options.stream_offset ? TableWriter::LongFieldSize(kStreamOffsetName) : 0;
   headers_.assign(sizeof(uint32_t), '\0');
   for (const Field& field : fields_) {
     if (field.origin == Origin::kOffset) reserved = 0;

@@ -20,7 +20,6 @@ struct Amqp091Message {
   std::string_view routing_key;
   std::string_view properties;  // Flags and list.
   base::Bytes body;
-  size_t parsed_bytes = 0;  // The time of the conversion can grow with these.
 };
 
 // Keep one object for many messages: it reuses its memory. Thread safety: a plain value.
@@ -37,12 +36,20 @@ class ToAmqp091 {
     // Headers that do not fit are left out, because the properties must fit into one frame. Values
     // below kPropertiesBytesMin are raised to it.
     uint32_t properties_bytes_max = UINT32_MAX;
+    // The broker will route by the result. Application properties must not act as CC, BCC or as a
+    // producer's sequence, so those are left out. A message that is not durable gets no
+    // delivery-mode.
+    bool is_published = false;
+    std::optional<uint64_t> ttl_ms = {};  // Replaces that of the header.
   };
 
   // Cannot fail: if `message` is not a valid sequence of sections, it becomes the body. The body
   // shares the memory of `message`, unless several data sections must be joined. The views in the
   // result refer to the arguments and to this object, and are valid until the next call.
   Amqp091Message Convert(const base::Bytes& message, const Options& options);
+  // The same for a message that has been parsed. `parsed` is null if that has failed.
+  Amqp091Message Convert(const base::Bytes& message, const Sections* parsed,
+                         const Options& options);
 
  private:
   // If several headers have the same name, the one with the first origin is kept.
@@ -66,7 +73,7 @@ class ToAmqp091 {
 
   void AddField(std::string_view name, Origin origin, const Value& value);
   Annotations CollectAnnotations(const Value& map);
-  void CollectApplicationProperties(const Value& map);
+  void CollectApplicationProperties(const Value& map, const Options& options);
 
   // Each appends properties to `out_` and sets their flags.
   void PutText(amqp::Property property, std::optional<std::string_view> text);
@@ -74,7 +81,8 @@ class ToAmqp091 {
   void PutDecimal(amqp::Property property, uint64_t value);
   void PutId(amqp::Property property, std::string_view header_name, const Value& id);
   void PutReplyTo(const Value& address);
-  void PutAllButHeaders(const Sections& sections, const Annotations& annotations);
+  void PutAllButHeaders(const Sections& sections, const Annotations& annotations,
+                        const Options& options);
   void InsertHeaders(const Options& options);
 
   std::vector<Field> fields_;  // The headers of the current message.

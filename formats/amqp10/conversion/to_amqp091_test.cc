@@ -68,14 +68,14 @@ TEST_F(ToAmqp091Test, ValuesAndSequencesStayEncoded) {
 }
 
 TEST_F(ToAmqp091Test, OnlyASingleDataSectionIsNotParsed) {
-  stored_ = FromHex("005375a0026869");
-  Convert();
-  EXPECT_EQ(message_.parsed_bytes, 0u);
-  for (const char* hex : {"00537645 00537645", "005375a000 005375a000", "6869"}) {
-    stored_ = FromHex(hex);
-    Convert();
-    EXPECT_EQ(message_.parsed_bytes, bytes_.size());
-  }
+  const auto parsed_bytes = [](const std::string& message) {
+    Sections sections;
+    EXPECT_EQ(Sections::Parse(message, &sections), SectionsFault::kNone);
+    return sections.ParsedBytes(message.size());
+  };
+  EXPECT_EQ(parsed_bytes(FromHex("005375a0026869")), 0u);
+  EXPECT_EQ(parsed_bytes(FromHex("00537645 00537645")), 8u);
+  EXPECT_EQ(parsed_bytes(FromHex("005375a000 005375a000")), 10u);
 }
 
 TEST_F(ToAmqp091Test, BytesThatAreNotAmqpBecomeTheBody) {

@@ -143,6 +143,7 @@ void GroupRequestClient::OnReply(NodeId from, Reply reply) {
   }
   AnswerFn answer = std::move(asked.answer);
   Erase(found);
+  if (reply.code == absl::StatusCode::kOk) reply.leader = from;
   answer(std::move(reply));
 }
 
