@@ -1,0 +1,418 @@
+#include "protocols/amqp10/publishing_link.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+
+#include "broker/clients/converters.h"
+#include "broker/publishing/message_router.h"
+#include "formats/amqp10/conversion/names.h"
+#include "protocols/refused_messages.h"
+
+namespace warren::broker::amqp10_protocol {
+namespace {
+
+using amqp10::Sections;
+
+const char* TextOf(amqp10::SectionsFault fault) {
+  switch (fault) {
+    case amqp10::SectionsFault::kMalformedValue:
+      return "a value is malformed, truncated or nested too deeply, or there are more than a "
+             "million";
+    case amqp10::SectionsFault::kTooManySections:
+      return "its body has more than 65,536 sections";
+    case amqp10::SectionsFault::kNotASection:
+      return "a value is not a section";
+    case amqp10::SectionsFault::kWrongType:
+      return "a section has a wrong type";
+    default:
+      return "the sections are repeated or out of order";
+  }
+}
+
+// Each delivery decodes the annotations, without the rest of the message.
+std::optional<Error> CheckAnnotations(const Value& annotations) {
+  constexpr size_t kBytesMax = size_t{128} << 10;
+  if (annotations.is_null()) return std::nullopt;
+  std::string alone;
+  if (annotations.data().size() <= kBytesMax) Writer(&alone).Copy(annotations);
+  if (!amqp10::Decoder(alone).Next())
+    return Error{Condition::kResourceLimit,
+                 "the message annotations are larger than 128 KiB, or have too many values"};
+  for (Elements elements = annotations.elements(); !elements.AtEnd();) {
+    const Value key = elements.Next();
+    elements.Next();
+    if (key.type() != Type::kUlong &&
+        (key.type() != Type::kSymbol || !key.data().starts_with(amqp10::kAnnotationPrefix)))
+      return Error{Condition::kDecode,
+                   "the key of a message annotation must be a symbol that begins with x-"};
+  }
+  return std::nullopt;
+}
+
+std::optional<Error> ParseMessage(std::string_view message, Sections* sections) {
+  const auto malformed = [](const std::string& why) {
+    return Error{Condition::kDecode, "malformed message: " + why};
+  };
+  if (const auto fault = Sections::Parse(message, sections, amqp10::kMessageElementsMax);
+      fault != amqp10::SectionsFault::kNone)
+    return malformed(TextOf(fault));
+  if (sections->body_sections == 0) return malformed("it has no body section");
+
+  if (!amqp10::HasValidTextInSections(message))
+    return malformed("a string is not UTF-8, or a symbol is not ASCII");
+  return CheckAnnotations(sections->message_annotations);
+}
+
+// The publisher sees the message as AMQP 0-9-1 has it. So what it must check or obey may not get
+// lost in the conversion.
+std::optional<Error> CheckConversion(const Sections& sections, const amqp10::Properties& properties,
+                                     std::string_view converted, size_t bytes_max) {
+  constexpr size_t kHeaderBytesMax = 1024;
+  const std::optional<Value> copies = sections.message_annotations.Find(amqp10::kCcAnnotation);
+  const bool is_nearly_full = converted.size() + kHeaderBytesMax > bytes_max;
+  if (!copies && properties.user_id.is_null() && !is_nearly_full) return std::nullopt;
+  const auto view = amqp::PropertiesView::Parse(converted).value_or(amqp::PropertiesView());
+  if (!properties.user_id.is_null() && !view.user_id())
+    return Error{Condition::kInvalidField, "user-id must be a binary of at most 255 bytes"};
+  const amqp::TableView headers = view.headers().value_or(amqp::TableView());
+  for (const char* const name :
+       {"x-deduplication-header", "x-delay", "x-stream-filter-value", "x-warren-producer-id",
+        "x-warren-producer-epoch", "x-warren-producer-sequence"}) {
+    const bool is_given =
+        sections.message_annotations.Find(name) ||
+        (!amqp10::IsOfProducer(name) && sections.application_properties.Find(name));
+    if (is_given && !headers.Has(name))
+      return Error{Condition::kResourceLimit,
+                   absl::StrCat("the other properties leave no room for ", name)};
+  }
+  if (!copies) return std::nullopt;
+  bool is_valid = (copies->type() == Type::kList || copies->type() == Type::kArray) &&
+                  headers.Has(amqp10::kCcHeader);
+  for (Elements keys = copies->elements(); is_valid && !keys.AtEnd();)
+    is_valid = keys.Next().AsText().has_value();
+  if (is_valid) return std::nullopt;
+  return Error{Condition::kInvalidField,
+               "the annotation x-cc must be a list of strings that fits into a frame"};
+}
+
+// Returns the milliseconds from now until the timestamp; nullopt if it is not set.
+std::optional<uint64_t> TimeUntil(const Value& timestamp, int64_t now_ms) {
+  const int64_t at = timestamp.AsTimestamp().value_or(timestamp.AsSigned().value_or(0));
+  return at <= 0 ? std::nullopt
+                 : std::optional(static_cast<uint64_t>(std::max(at, now_ms) - now_ms));
+}
+
+// absolute-expiry-time depends on the client's clock, so ttl has precedence.
+std::optional<uint64_t> TimeToLive(const Sections& sections, const amqp10::Properties& properties,
+                                   int64_t now_ms) {
+  constexpr uint64_t kEndless = uint64_t{10} * 365 * 86'400 * 1000;
+  if (const std::optional<uint64_t> ttl = amqp10::Header::Of(sections.header).ttl.AsUnsigned())
+    return ttl;
+  const std::optional<uint64_t> until_expiry = TimeUntil(properties.absolute_expiry_time, now_ms);
+  return until_expiry.value_or(0) < kEndless ? until_expiry : std::nullopt;
+}
+
+// Parsing counts like routing, so that large values take turns with the work of other clients.
+void CountParsing(Connection& connection, size_t bytes) {
+  constexpr size_t kFreeBytes = 4096;
+  if (bytes <= kFreeBytes) return;
+  *connection.route_steps() += bytes;
+  connection.platform().router->turns().routing.Count(connection.vhost(),
+                                                      std::min(bytes, kRouteStepsMax));
+}
+
+}  // namespace
+
+// ---- Attaching
+
+void PublishingLink::Open(const Attach& attach) {
+  if (CodeOf(attach.target.value) != Code::kTarget)
+    return Fail({Condition::kInvalidField, "Attach refused: a sender needs a target"});
+  if (!attach.target.address && !attach.target.is_dynamic) return AcceptTarget();
+  Resolve(attach.target, [this](Address address) {
+    target_ = std::move(address);
+    session().access().FindTarget(target_->exchange, target_->is_queue() ? target_->key : "",
+                                  Then<QueuePointer>([this](const QueuePointer& queue) {
+                                    if (queue != nullptr) Watch(*queue);
+                                    AcceptTarget();
+                                  }));
+  });
+}
+
+void PublishingLink::CheckPermissions() {
+  if (target_)
+    session().access().FindTarget(target_->exchange, "",
+                                  Then<QueuePointer>([](const QueuePointer&) {}));
+}
+
+void PublishingLink::OnQueueDeleted() {
+  Fail({Condition::kResourceDeleted, absl::StrCat("queue '", target_->key, "' was deleted")});
+}
+
+void PublishingLink::OnStopped() {
+  ReceivingLink::OnStopped();
+  // The publisher counts a message that waits for its permissions.
+  RecordRefused(session().connection(),
+                waiting_.size() - (publisher().state() == Publisher::State::kAwaitsAccess ? 1 : 0),
+                "its link has ended while it waited for room");
+  waiting_.Clear();
+  AddWaitingBytes(-static_cast<int64_t>(waiting_bytes_));
+  StopPublishing();
+}
+
+// ---- Waiting
+
+// A closed window is not enough for an alarm: it tolerates late frames.
+uint32_t PublishingLink::WantedCredit() const {
+  if (session().connection().has_alarm()) return 0;
+  return waiting_.empty() && IsReady() && publisher().confirms().undecided() < kCredit ? kCredit
+                                                                                       : 0;
+}
+
+void PublishingLink::Work() {
+  PublishWaiting();
+  SendOutcomes();
+  // A client that leaves must not wait for a quota for ever.
+  const bool is_leaving =
+      has_received_detach() || session().has_received_end() || session().connection().is_stuck();
+  if (const Refusal stalled = is_leaving ? publisher().CheckStalled() : std::nullopt)
+    Fail(Error::Of(*stalled));
+  if (is_attached()) ReceivingLink::Work();
+}
+
+void PublishingLink::OnMessage(Delivery delivery) {
+  if ((delivery.transaction || (waiting_.empty() && IsReady())) && Publish(delivery)) return;
+  delivery.message = base::Bytes::Copy(delivery.message.view());  // A slice keeps the whole read.
+  AddWaitingBytes(static_cast<int64_t>(sizeof(Delivery) + delivery.message.size()));
+  waiting_.PushBack(std::move(delivery));
+}
+
+void PublishingLink::PublishWaiting() {
+  VhostTurns& turns = session().platform().router->turns().routing;
+  while (is_attached() && session().is_open() && !waiting_.empty() && IsReady()) {
+    awaits_turn_ = turns.MustWait(session().connection().vhost());  // Before the message is parsed.
+    if (awaits_turn_) {
+      return turns.Wait(session().connection().vhost(), Guard([this] {
+                          awaits_turn_ = false;
+                          PublishWaiting();
+                        }));
+    }
+    if (!Publish(waiting_.front())) return;
+    AddWaitingBytes(-static_cast<int64_t>(sizeof(Delivery) + waiting_.front().message.size()));
+    waiting_.PopFront();
+    session().FlushLater();
+  }
+}
+
+void PublishingLink::AddWaitingBytes(int64_t bytes) {
+  waiting_bytes_ += static_cast<uint64_t>(bytes);
+  session().AddWaitingBytes(bytes);
+}
+
+// ---- Publishing
+
+std::optional<Error> PublishingLink::FindRoute(const amqp10::Properties& properties,
+                                               Address* route) const {
+  if (target_) {
+    *route = {.exchange = target_->exchange,
+              .key = std::string(properties.subject.AsText().value_or(""))};
+    return std::nullopt;
+  }
+  const std::string_view to = properties.to.AsText().value_or("");
+  std::optional<Address> parsed = Address::Parse(to, Address::Versions::kOnlyV2);
+  if (!parsed) {
+    return Error{Condition::kPreconditionFailed,
+                 absl::StrCat("a link without an address needs /queues/QUEUE or "
+                              "/exchanges/EXCHANGE/KEY in 'to', not '",
+                              base::Text(to), "'")};
+  }
+  *route = *std::move(parsed);
+  return std::nullopt;
+}
+
+bool PublishingLink::Publish(const Delivery& delivery) {
+  constexpr uint64_t kDelayMillisecondsMax = UINT32_MAX;  // As for x-delay.
+  const auto reject = [&](Error error) {
+    RecordRefused(session().connection(), 1, error.ForLog().text);
+    Reject(delivery, std::move(error));
+    return true;
+  };
+  Sections sections;
+  std::optional<Error> malformed = ParseMessage(delivery.message.view(), &sections);
+  // Not earlier, or a large message would use up the turn that it needs.
+  const absl::Cleanup count = [&connection = session().connection(),
+                               bytes = malformed ? delivery.message.size()
+                                                 : sections.ParsedBytes(delivery.message.size())] {
+    CountParsing(connection, bytes);
+  };
+  if (malformed) return reject(*std::move(malformed));
+  const auto properties = amqp10::Properties::Of(sections.properties);
+  Address own_route;
+  const bool has_own_route = !target_ || target_->kind == Address::Kind::kExchangeBySubject;
+  if (std::optional<Error> error = has_own_route ? FindRoute(properties, &own_route) : std::nullopt)
+    return reject(*std::move(error));
+
+  const Value due = sections.message_annotations.Find("x-opt-delivery-time").value_or(Value());
+  const bool has_times = !due.is_null() || !properties.absolute_expiry_time.is_null() ||
+                         !amqp10::Header::Of(sections.header).ttl.is_null();
+  const int64_t now_ms = has_times ? absl::ToUnixMillis(session().platform().wall_now()) : 0;
+  const std::optional<uint64_t> ttl_ms =
+      has_times ? TimeToLive(sections, properties, now_ms) : std::nullopt;
+  const uint64_t delay_ms = TimeUntil(due, now_ms).value_or(0);
+  if (delay_ms > kDelayMillisecondsMax)
+    return reject({Condition::kInvalidField, "x-opt-delivery-time is more than 49 days from now"});
+
+  Converters& converters = *session().platform().converters;
+  const auto bytes_max =
+      static_cast<uint32_t>(std::min<uint64_t>(publisher().limits().properties_bytes, UINT32_MAX));
+  amqp10::Amqp091Message converted = converters.to_amqp091.Convert(
+      delivery.message, &sections,
+      {.properties_bytes_max = bytes_max, .is_published = true, .ttl_ms = ttl_ms});
+  if (std::optional<Error> error =
+          CheckConversion(sections, properties, converted.properties, bytes_max))
+    return reject(*std::move(error));
+  amqp10::Envelope::Encode(delivery.message.view(), sections,
+                           ttl_ms ? static_cast<uint64_t>(now_ms) : 0, &converters.envelope);
+  const Address& route = has_own_route ? own_route : *target_;
+  const base::BytesChain body(std::move(converted.body));
+  const ClientMessage message{.exchange = route.exchange,
+                              .routing_key = route.key,
+                              .properties = converted.properties,
+                              .body = body,
+                              .waits_at_quota = true,
+                              .envelope = converters.envelope,
+                              .delay = delay_ms * queue::kMillisecond};
+  if (!delivery.transaction) return Send(delivery, message);
+  SendInTransaction(delivery, message);
+  return true;
+}
+
+bool PublishingLink::Send(const Delivery& delivery, ClientMessage message) {
+  message.mandatory = message.wants_confirm = !delivery.is_settled;
+  if (message.wants_confirm) unconfirmed_.PushBack({.delivery_id = delivery.id});
+  const Refusal refusal = publisher().Publish(message);
+  if (first_unconfirmed_ + unconfirmed_.size() - 1 > publisher().confirms().last())
+    unconfirmed_.Truncate(unconfirmed_.size() - 1);
+  if (refusal) OnRefusal(delivery, *refusal);
+  return publisher().state() != Publisher::State::kAwaitsAccess;
+}
+
+// As in RabbitMQ, a fault of the target or of the user ends the link.
+void PublishingLink::OnRefusal(const Delivery& delivery, const amqp::ReplyError& refusal) {
+  Error error = Error::Of(refusal);
+  // Such a publisher may still hold the message.
+  if (!IsReady()) return Fail(std::move(error));
+  const bool has_lost_target = target_ && error.condition == Condition::kNotFound;
+  if (has_lost_target)
+    Settle(delivery, [](Writer& writer) { WriteComposite(writer, Code::kReleased); });
+  if (has_lost_target || refusal.cause != amqp::ReplyError::Cause::kOther)
+    return Fail(std::move(error));
+  Reject(delivery, std::move(error));
+}
+
+// The session's publisher commits, so it also routes these messages.
+void PublishingLink::SendInTransaction(const Delivery& delivery, const ClientMessage& message) {
+  Transaction* const transaction = session().transactions().Find(*delivery.transaction);
+  if (transaction == nullptr)
+    return Reject(delivery,
+                  {Condition::kUnknownTransaction, "the session has no such transaction"});
+  const size_t before = transaction->messages.size();
+  if (const Refusal refusal = session().transactions().Publish(transaction, message))
+    return session().Fail(Error::Of(*refusal));
+  const Publisher::State state = session().publisher().state();
+  if (state != Publisher::State::kReady)
+    session().AwaitPublisher(Guard([this, delivery] { Publish(delivery); }));
+  if (state == Publisher::State::kAwaitsAccess) return;
+  session().local_transactions().OnArrived(*delivery.transaction);
+  const bool is_routed = transaction->messages.size() > before ||
+                         (message.exchange.empty() && IsReplyQueue(message.routing_key));
+  Settle(delivery, [&](Writer& writer) {
+    WriteComposite(writer, Code::kTransactionalState, [&] {
+      writer.Binary(*delivery.transaction);
+      WriteComposite(writer, is_routed ? Code::kAccepted : Code::kReleased);
+    });
+  });
+}
+
+// ---- Outcomes
+
+void PublishingLink::OnReturned(const MessageHead&, const base::Bytes&) {
+  unconfirmed_.back().outcome = Code::kReleased;
+}
+
+void PublishingLink::OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue,
+                               queue::Refusal reason) {
+  for (uint64_t number = std::max(first, first_unconfirmed_); number <= last; ++number) {
+    Unconfirmed& message = unconfirmed_[number - first_unconfirmed_];
+    message.refused_by = queue;
+    message.reason = reason;
+  }
+}
+
+// Consecutive ids with the same outcome share a frame, unless they are rejected.
+void PublishingLink::SendOutcomes() {
+  if (!publisher().confirms().HasNews()) return;
+  Session::Ids ids;
+  Unconfirmed run{.outcome = Code::kUnknown};
+  const auto report = [&](uint64_t last, bool multiple, bool is_stored) {
+    for (uint64_t number = multiple ? first_unconfirmed_ : last; number <= last; ++number) {
+      Unconfirmed& message = unconfirmed_[number - first_unconfirmed_];
+      if (message.outcome == Code::kUnknown) continue;
+      if (!is_stored) message.outcome = Code::kRejected;
+      if (message.outcome != run.outcome || !is_stored || message.delivery_id != ids.last + 1) {
+        SendOutcome(ids, run);
+        run = message;
+        ids.first = message.delivery_id;
+      }
+      ids.last = message.delivery_id;
+      message.outcome = Code::kUnknown;
+    }
+    for (; !unconfirmed_.empty() && unconfirmed_.front().outcome == Code::kUnknown;
+         ++first_unconfirmed_)
+      unconfirmed_.PopFront();
+  };
+  publisher().SendConfirms(
+      [&](uint64_t last, bool multiple) { report(last, multiple, /*is_stored=*/true); },
+      [&](uint64_t last, bool multiple) { report(last, multiple, /*is_stored=*/false); });
+  SendOutcome(ids, run);
+}
+
+// The reasons are those of RabbitMQ 4.3. A queue that is unavailable may have stored the message.
+void PublishingLink::SendOutcome(Session::Ids ids, const Unconfirmed& like) {
+  if (like.outcome == Code::kUnknown) return;
+  session().SendDisposition(
+      Session::Role::kReceiver, ids, Session::Settles::kYes, [&like](Writer& writer) {
+        if (like.outcome != Code::kRejected) return WriteComposite(writer, like.outcome);
+        const bool is_full = like.reason == queue::Refusal::kLength;
+        const bool is_unavailable =
+            like.reason == queue::Refusal::kNone || like.reason == queue::Refusal::kRemoved;
+        const Error error{is_full ? Condition::kResourceLimit : Condition::kPreconditionFailed,
+                          is_full          ? "the queue is full"
+                          : is_unavailable ? "the queue is unavailable"
+                                           : "the queue refuses the producer's sequence"};
+        const auto info = [&] {
+          writer.Symbol("reason");
+          writer.Symbol(is_full ? "maxlen" : is_unavailable ? "unavailable" : "producer");
+          if (like.refused_by == nullptr) return;
+          writer.Symbol("queue");
+          writer.String(like.refused_by->name);
+        };
+        WriteComposite(writer, Code::kRejected, [&] { error.Write(writer, info); });
+      });
+}
+
+amqp::Table PublishingLink::Describe(ChannelRow* session) const {
+  amqp::Table row = ReceivingLink::Describe(session);
+  const uint64_t unconfirmed = publisher().confirms().undecided() + waiting_.size();
+  row.Set("unconfirmed_messages", static_cast<int64_t>(unconfirmed));
+  session->unconfirmed += unconfirmed;
+  session->confirms = true;
+  return row;
+}
+
+}  // namespace warren::broker::amqp10_protocol
