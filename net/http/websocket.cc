@@ -235,6 +235,11 @@ class WebSocket final : public Conversation {
     bytes = bytes.substr(0, payload_left_);
     payload_left_ -= bytes.size();
     unread_ = Unmask(bytes);
+    if (missing_bytes_ > 0) {
+      incomplete_.Append(std::exchange(unread_, {}).view());
+      missing_bytes_ -= std::min(missing_bytes_, bytes.size());
+      if (missing_bytes_ == 0) unread_ = std::exchange(incomplete_, base::BytesBuilder()).Freeze();
+    }
     Feed();
     return bytes.size();
   }
@@ -248,8 +253,12 @@ class WebSocket final : public Conversation {
   }
 
   void Feed() {
-    if (!unread_.empty() && inner_->WantsToRead())
-      unread_ = unread_.Slice(inner_->OnBytes(unread_).consumed);
+    if (unread_.empty() || !inner_->WantsToRead()) return;
+    const Taken taken = inner_->OnBytes(unread_);
+    unread_ = unread_.Slice(taken.consumed);
+    if (unread_.empty() || taken.wanted == 0 || !inner_->WantsToRead()) return;
+    incomplete_.Append(std::exchange(unread_, {}).view());
+    missing_bytes_ = taken.wanted;
   }
 
   // Browsers close the connection if a text message is not UTF-8.
@@ -278,7 +287,9 @@ class WebSocket final : public Conversation {
   std::unique_ptr<Conversation> inner_;
   base::BytesChain output_;
   std::optional<base::Bytes> pong_;
-  base::Bytes unread_;         // Payload that the inner conversation has not taken yet.
+  base::Bytes unread_;             // Payload that the inner conversation has not taken yet.
+  base::BytesBuilder incomplete_;  // The same, if it has asked for more.
+  size_t missing_bytes_ = 0;
   uint64_t payload_left_ = 0;  // Of the current frame, like the next two.
   uint64_t unmasked_ = 0;
   std::array<char, 4> mask_ = {};

@@ -26,8 +26,7 @@ struct WebSocketProtocol {
       names;  // Subprotocols, the preferred one first. Clients may name none.
   // Returns the size of the first message in the output of the inner conversation.
   size_t (*message_size)(std::string_view output) = nullptr;
-  // Called after the handshake. If it returns null, the client gets the status 503. While the
-  // conversation wants to read, it must consume all bytes, even an incomplete message.
+  // Called after the handshake. If it returns null, the client gets the status 503.
   absl::AnyInvocable<std::unique_ptr<Conversation>(const Peer&)> begin;
 };
 

@@ -16,6 +16,7 @@ using namespace std::string_literals;
 struct EchoState {
   std::string certificate_name;
   bool is_paused = false;
+  size_t bytes_min = 0;
   bool is_over = false;
 };
 
@@ -23,6 +24,8 @@ class Echo final : public Conversation {
  public:
   explicit Echo(const EchoState* state) : state_(*state) {}
   Taken OnBytes(const base::Bytes& bytes) override {
+    if (bytes.size() < state_.bytes_min)
+      return {.consumed = 0, .wanted = state_.bytes_min - bytes.size()};
     output_.Append(bytes);
     return {.consumed = bytes.size()};
   }
@@ -94,6 +97,15 @@ TEST_F(WebSocketTest, HandshakeHasTheKeyOfTheRfcAndThePreferredProtocol) {
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 101"));
   EXPECT_THAT(answer, HasSubstr("Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"));
   EXPECT_THAT(answer, HasSubstr("Protocol: v2\r\n"));
+}
+
+TEST_F(WebSocketTest, CollectsTheBytesThatTheProtocolWaitsFor) {
+  Open();
+  echo_.bytes_min = 5;
+  EXPECT_EQ(Send(Masked('\x82', "abc")), "");
+  EXPECT_EQ(Send(Masked('\x82', "de")),
+            "\x81\x05"
+            "abcde");
 }
 
 TEST_F(WebSocketTest, OtherPathIsRefused) {
