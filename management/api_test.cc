@@ -247,7 +247,8 @@ TEST_F(ApiTest, FailedHealthChecksReturnTheReason) {
   EXPECT_EQ(protocol.status, 503);
   EXPECT_EQ(protocol.body.at("missing"), json::value(json::array{"amqp/ssl"}));
   EXPECT_EQ(Get("/api/health/checks/certificate-expiration/1/lightyears").status, 400);
-  EXPECT_EQ(Get("/api/health/checks/protocol-listener/amqp10").status, 503);
+  EXPECT_EQ(Get("/api/health/checks/protocol-listener/amqp1.0").status, 200);
+  EXPECT_EQ(Get("/api/health/checks/protocol-listener/mqtt").status, 503);
   host_.listeners[0].set_certificate("server.pem");
   host_.listeners[0].set_certificate_expires(absl::FormatTime(
       "%Y-%m-%d %H:%M:%S", clock_.WallNow() + absl::Hours(24 * 10), absl::UTCTimeZone()));

@@ -215,8 +215,8 @@ bool ReloadServer(const Config& read, Server& server, const base::Logger& logger
                   Config* after_reset) {
   const absl::Status tls = server.ReloadTls(read);
   if (tls.ok()) {
-    for (auto part :
-         {&Config::tls, &Config::http_tls, &Config::management_tls, &Config::web_stomp_tls}) {
+    for (auto part : {&Config::tls, &Config::http_tls, &Config::management_tls,
+                      &Config::web_amqp_tls, &Config::web_stomp_tls}) {
       after_reset->*part = read.*part;
     }
   } else {

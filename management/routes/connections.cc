@@ -22,6 +22,8 @@ namespace {
 
 using net::HttpResponse;
 
+constexpr char kAmqp10[] = "AMQP 1-0";  // Over WebSocket, "Web " comes first.
+
 // Returns RabbitMQ's name for the key exchange of a cipher suite with OpenSSL's name `suite`.
 // Returns "" without TLS, and for suites without forward secrecy.
 const char* KeyExchangeOf(std::string_view suite) {
@@ -75,6 +77,7 @@ json::object ClientToJson(const reports::Connection& connection) {
                    {"host", Text(row.host())},
                    {"port", row.port()}});
   }
+  if (row.protocol().ends_with(kAmqp10)) object["container_id"] = Text(row.container_id());
   PutCounters(connection.counters(), &object);
   return object;
 }
@@ -242,9 +245,17 @@ HttpResponse ListConnectionChannels(const Context& context, const Request& reque
 
 // Only connections with AMQP 1.0 have sessions.
 HttpResponse ListConnectionSessions(const Context& context, const Request& request) {
-  return WithClient(
-      request, Connections(context, request), request.MayMonitor(),
-      [](const reports::Connection&) { return BadRequest("connection does not use AMQP 1.0"); });
+  return WithClient(request, Connections(context, request), request.MayMonitor(),
+                    [&](const reports::Connection& found) {
+                      if (!found.row().protocol().ends_with(kAmqp10))
+                        return BadRequest("connection does not use AMQP 1.0");
+                      json::array sessions;
+                      for (const reports::Channel& each : Channels(context, request)) {
+                        if (each.row().connection() == found.row().pid())
+                          sessions.push_back(ParseObject(each.session().text()));
+                      }
+                      return Json(200, json::value(std::move(sessions)));
+                    });
 }
 
 HttpResponse GetChannel(const Context& context, const Request& request) {
@@ -311,7 +322,7 @@ void AddConnectionRoutes(Routes* routes) {
        {"GET", "/api/connections/{name}/channels", kUsers, ListConnectionChannels,
         "Channels of a connection"},
        {"GET", "/api/connections/{name}/sessions", kUsers, ListConnectionSessions,
-        "Always an error, because connections do not use AMQP 1.0"},
+        "Sessions and links of a connection with AMQP 1.0"},
        {"GET", "/api/stream/connections", kUsers, ListConnections<StreamConnections>,
         "Connections of the stream protocol. Only monitoring users see those of other users"},
        {"GET", "/api/stream/connections/{vhost}", Access::kVhostVisible,

@@ -39,12 +39,16 @@ api::CriticalQueue CriticalRow(const broker::CriticalGroup& group) {
 // The first names are in lower case, without separators.
 constexpr auto kProtocolNames = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"amqp091", "amqp"},
+     {"amqp10", "amqp"},
      {"amqps", "amqp/ssl"},
      {"amqp/tls", "amqp/ssl"},
      {"stomps", "stomp/ssl"},
      {"stomp/tls", "stomp/ssl"},
      {"streams", "stream"},
      {"stream/tls", "stream/ssl"},
+     {"webamqp", "http/web-amqp"},
+     {"webamqp/ssl", "https/web-amqp"},
+     {"webamqp/tls", "https/web-amqp"},
      {"webstomp", "http/web-stomp"},
      {"webstomp/ssl", "https/web-stomp"},
      {"webstomp/tls", "https/web-stomp"},

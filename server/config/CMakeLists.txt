@@ -29,6 +29,7 @@ warren_library(
     keys/stream.cc
     protocols.cc
     keys/tls.cc
+    keys/websocket.cc
     keys/without_effect.cc
     load.cc
     log_areas.cc
@@ -42,7 +43,7 @@ warren_library(
   APART keys/without_effect.cc
   UNOPTIMISED .*
   EXCEPT log_areas.cc protocols.cc  # They run for each log line and each connection.
-  DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol
+  DEPS warren::amqp091 warren::amqp10_protocol warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol
     warren::net warren::partitions warren::base warren::base_encryption warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)
 

@@ -64,6 +64,8 @@ struct ProtocolSettings {
   uint32_t initial_frame_bytes_max = 8192;
   uint16_t channels_per_connection_max = 2047;
   std::optional<uint32_t> consumers_per_channel_max;
+  uint16_t sessions_per_connection_max = 64;
+  uint32_t links_per_session_max = 256;
   uint64_t message_bytes_max = 16'777'216;
   // Interceptors. nullopt: disabled. Otherwise, whether they overwrite the publisher's values.
   std::optional<bool> sets_timestamp;
@@ -442,6 +444,9 @@ struct Config {
   StandbySettings standby;
   BackupSettings backup;
   std::set<std::string> plugins;  // Enabled, unless an operator has disabled them.
+  net::WebSocketSettings web_amqp = {.sends_binary = true};
+  ProtocolListeners web_amqp_listeners;
+  net::TlsSettings web_amqp_tls = TlsSettingsOf("web_amqp.ssl");
   broker::stomp::Config stomp;
   ProtocolListeners stomp_listeners;
   net::WebSocketSettings web_stomp;

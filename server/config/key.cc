@@ -105,6 +105,8 @@ const std::vector<Key>& AllKeys() {
     AddListenerKeys(all);
     AddTlsKeys(all);
     AddPluginKeys(all);
+    AddWebSocketKeys(all,
+                     {.protocol = "Web AMQP", .tls_port = 15677, .settings = &Config::web_amqp});
     AddStompKeys(all);
     AddStreamKeys(all);
     AddAccessKeys(all);

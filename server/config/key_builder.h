@@ -304,6 +304,12 @@ void AddHttpKeys(Keys* keys);
 void AddStatsdKeys(Keys* keys);
 void AddPluginKeys(Keys* keys);
 void AddStompKeys(Keys* keys);
+struct WebSocketKeys {
+  std::string_view protocol;  // Its name in AllProtocols().
+  uint16_t tls_port = 0;
+  net::WebSocketSettings Config::*settings = nullptr;
+};
+void AddWebSocketKeys(Keys* keys, const WebSocketKeys& web);
 void AddStreamKeys(Keys* keys);
 // Adds the keys of the listeners of the protocol with this name in protocols.h.
 void AddProtocolListenerKeys(Keys* keys, const std::string& section, std::string_view name);

@@ -1,12 +1,16 @@
 #include "server/config/protocols.h"
 
 #include <array>
+#include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
 #include "base/text/text.h"
 #include "broker/shard/shard_broker.h"
 #include "protocols/amqp091/connection.h"
+#include "protocols/amqp10/connection.h"
+#include "protocols/header_switch.h"
 #include "protocols/stomp/connection.h"
 #include "protocols/stream/connection.h"
 
@@ -17,7 +21,29 @@ using ConversationPointer = std::unique_ptr<net::Conversation>;
 
 ConversationPointer BeginAmqp(const Config&, broker::ShardBroker& shard, const net::Peer& peer,
                               net::ConversationPort* port, const std::atomic<bool>&) {
-  return shard.NewClient<broker::amqp091::Connection>(peer, [port] { port->WantsAttention(); });
+  namespace v10 = broker::amqp10_protocol;
+  static constexpr std::array kHeaders = {v10::kSaslHeader, v10::kAmqpHeader, v10::kTlsHeader};
+  auto first =
+      shard.NewClient<broker::amqp091::Connection>(peer, [port] { port->WantsAttention(); });
+  if (first == nullptr) return nullptr;
+  return std::make_unique<broker::HeaderSwitch>(
+      std::move(first), kHeaders, [&shard, port](const net::Peer& client) {
+        return shard.NewClient<v10::Connection>(client, "AMQP", [port] { port->WantsAttention(); });
+      });
+}
+
+ConversationPointer BeginWebAmqp(const Config& config, broker::ShardBroker& shard,
+                                 const net::Peer& peer, net::ConversationPort* port,
+                                 const std::atomic<bool>& is_open) {
+  const auto begin = [&shard, &is_open, port](const net::Peer& client) -> ConversationPointer {
+    if (!is_open) return nullptr;
+    return shard.NewClient<broker::amqp10_protocol::Connection>(client, "Web AMQP",
+                                                                [port] { port->WantsAttention(); });
+  };
+  return net::BeginWebSocket(&config.web_amqp, peer, port,
+                             {.names = {"amqp", "AMQPWSB10"},
+                              .message_size = broker::amqp10_protocol::SizeOfSentFrame,
+                              .begin = begin});
 }
 
 ConversationPointer BeginStomp(const Config& config, broker::ShardBroker& shard,
@@ -60,6 +86,16 @@ constexpr auto kProtocols = std::to_array<ProtocolEntry>({
      .listeners = &Config::listeners,
      .tls = &Config::tls,
      .begin = BeginAmqp},
+    {.name = "Web AMQP",
+     .title = "AMQP 1.0 over WebSocket",
+     .listener = "http/web-amqp",
+     .tls_listener = "https/web-amqp",
+     .plugin = "rabbitmq_web_amqp",
+     .key_prefix = "web_amqp.",
+     .default_port = 15678,
+     .listeners = &Config::web_amqp_listeners,
+     .tls = &Config::web_amqp_tls,
+     .begin = BeginWebAmqp},
     {.name = "STOMP",
      .title = "STOMP",
      .listener = "stomp",

@@ -182,6 +182,8 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->clients.frame_bytes_max = config.protocol.frame_bytes_max;
   to->clients.first_frame_bytes_max = config.protocol.initial_frame_bytes_max;
   to->clients.channels_max = config.protocol.channels_per_connection_max;
+  to->clients.sessions_max = config.protocol.sessions_per_connection_max;
+  to->clients.links_per_session_max = config.protocol.links_per_session_max;
   to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
   to->clients.super_stream_partitions_max = config.stream.partitions_max;
   to->clients.message_bytes_max = config.protocol.message_bytes_max;
@@ -254,6 +256,8 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
                              .node_name = to.node_name};
   to.clients.relaxes_redeclarations = config.queues.relaxes_redeclarations;
   to.clients.permits_global_qos = Permits(config.queues, "global_qos");
+  to.clients.default_vhost = config.access.default_vhost;
+  to.clients.permits_addresses_v1 = Permits(config.queues, "amqp_address_v1");
   to.clients.permits_transient_queues = Permits(config.queues, "transient_nonexcl_queues");
   to.clients.delivery_limit_counts_nacks = config.queues.delivery_limit_counts_nacks;
   AddDefaultUser(config.access, &to);

@@ -110,7 +110,7 @@ class HealthTest(unittest.TestCase):
 class ProtocolNamesTest(unittest.TestCase):
     def test_both_accept_the_same_names(self):
         node = self.enterContext(Node(management=True, metrics=True))
-        present = ("amqp", "AMQP", "amqp091", "amqp0-9-1", "http", "management", "ui", "prometheus")
-        absent = ("amqp10", "amqp1.0", "amqps", "mqtt", "stomp", "https", "coffee")
+        present = ("amqp", "AMQP", "amqp091", "amqp0-9-1", "amqp10", "amqp1.0", "http", "management", "ui", "prometheus")
+        absent = ("amqps", "mqtt", "stomp", "https", "coffee")
         self.assertEqual([text for name in present + absent for text in unequal(name, name in present, *passes(
             node, f"protocol-listener/{name}", f"check_protocol_listener {name}"))], [])

@@ -31,7 +31,7 @@ namespace {
 namespace api = admin::v1;
 namespace json = boost::json;
 
-constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1, STOMP and the stream protocol";
+constexpr char kProtocols[] = "Warren only supports AMQP, STOMP and the stream protocol";
 
 // Adds an error of the import, such as "queues[3].arguments: ...", with the name of its object.
 void AddImportError(const json::value& definitions, const std::string& error, Findings* findings) {
@@ -236,6 +236,9 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
       findings->Add(kDiffers, subject + "an unknown protocol", kProtocols);
     } else if (protocol.ends_with(" 0-9-1")) {
       findings->Add(kWorks, subject, "");
+    } else if (protocol == "AMQP 1-0") {
+      findings->Add(kDiffers, subject,
+                    "waiting messages move as messages of AMQP 0-9-1; see docs/amqp-1.0.md");
     } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ") ||
                protocol == "stream") {
       findings->Add(kWorks, subject, "enable its plugin in Warren");

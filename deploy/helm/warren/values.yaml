@@ -62,6 +62,9 @@ stomp:
   enabled: false
 webStomp:
   enabled: false
+# AMQP 1.0 over WebSocket.
+webAmqp:
+  enabled: false
 
 # One of two sites: an active cluster, or its standby. See docs/disaster-recovery.md.
 standby:
@@ -145,6 +148,8 @@ service:
     stompTls: 61614
     webStomp: 15674
     webStompTls: 15673
+    webAmqp: 15678
+    webAmqpTls: 15677
 
 # For the web UI and the HTTP API.
 ingress:

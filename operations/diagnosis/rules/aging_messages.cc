@@ -55,7 +55,8 @@ std::optional<Finding> JudgeReady(const ObservedQueue& queue, const QueueOutcome
       .next_step = others_pass ? "Messages with a higher priority may pass it all the time. Add "
                                  "consumers, or give the waiting messages a queue of their own."
                                : "The consumers take no messages. They may not read their sockets, "
-                                 "or another queue may fill the prefetch limit of their channel.",
+                                 "another queue may fill the prefetch limit of their channel, or "
+                                 "their links of AMQP 1.0 may have no credit.",
       .weight = absl::ToDoubleSeconds(age)};
 }
 

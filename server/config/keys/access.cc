@@ -90,10 +90,10 @@ void AddDefaultUserKeys(Keys* keys) {
   keys->push_back(std::move(user));
   keys->push_back(SecretKey({"default_pass", kAccess, "Password of the default user."},
                             place(&AccessSettings::default_password)));
-  keys->push_back(
-      TextKey({"default_vhost", kAccess,
-               "Virtual host to create with the default user, who gets permissions there."},
-              place(&AccessSettings::default_vhost)));
+  keys->push_back(TextKey({"default_vhost", kAccess,
+                           "Virtual host to create with the default user, who gets permissions "
+                           "there. Clients of AMQP 1.0 use it unless they name another."},
+                          place(&AccessSettings::default_vhost)));
   constexpr char kRegex[] = "a regular expression";
   keys->push_back(TextKey({"default_permissions.configure", kAccess,
                            "Names that the default user may declare and delete."},

@@ -69,6 +69,13 @@ void AddLimitKeys(Keys* keys) {
                             place(&ProtocolSettings::channels_per_connection_max),
                             {.min = 1, .max = 65'535}));
   keys->push_back(AliasKey("channel_max", "max_channels_per_connection"));
+  keys->push_back(NumberKey({"session_max_per_connection", kProtocol,
+                             "Maximum number of sessions of a connection with AMQP 1.0."},
+                            place(&ProtocolSettings::sessions_per_connection_max),
+                            {.min = 1, .max = 65'535}));
+  keys->push_back(NumberKey(
+      {"link_max_per_session", kProtocol, "Maximum number of links of a session with AMQP 1.0."},
+      place(&ProtocolSettings::links_per_session_max), {.min = 1, .max = UINT32_MAX}));
   keys->push_back(
       LimitKey({"consumer_max_per_channel", kProtocol,
                 "Maximum number of consumers per channel. Further consumers are refused with 530."},

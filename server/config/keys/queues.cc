@@ -212,7 +212,8 @@ void AddQueueKeys(Keys* keys) {
   keys->push_back(
       CustomKey({"deprecated_features.permit.$name", kQueues,
                  "false: deny a deprecated feature. Supported names: global_qos (basic.qos with "
-                 "global=true) and transient_nonexcl_queues. RabbitMQ 4.3 denies both by default."},
+                 "global=true), transient_nonexcl_queues and amqp_address_v1. RabbitMQ 4.3 denies "
+                 "them by default."},
                 "true or false", [](const KeyNames& names, std::string_view value, Config* config) {
                   const auto flag = ParseFlag(value);
                   if (flag.has_value()) config->queues.deprecated_permitted[names[0]] = *flag;

@@ -154,11 +154,9 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"stream.max_connections", "connection_max applies to all protocols together", {"infinity"}},
       {"stream.ssl_cert_login", "auth_mechanisms decides whether EXTERNAL is offered", {}},
       {"stream.**", "streams have no such setting", {}},
-      {"message_interceptors.**", "the interceptor concerns AMQP 1.0 or MQTT, or is unknown", {}},
+      {"message_interceptors.**", "the interceptor is not supported", {}},
       {"channel_interceptor.**", "interceptors are not supported", {}},
       {"runtime_parameters.limits.**", "the number of parameters is not limited", {}},
-      {"session_max_per_connection", "AMQP 1.0 is not supported", {}},
-      {"link_max_per_session", "AMQP 1.0 is not supported", {}},
 
       // Logs.
       {"log.console.use_colors", "colours are not supported", {}},
@@ -220,14 +218,15 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"stomp.num_acceptors.**", "each event loop accepts connections", {}},
       {"stomp.login_timeout", "handshake_timeout applies to all protocols", {}},
       {"stomp.max_connections", "connection_max applies to all protocols together", {"infinity"}},
+      {"web_amqp.**", "the WebSocket server has no such setting", {}},
       {"web_mqtt.**", kPlugin, {}},
       {"web_stomp.use_http_auth", "clients log in with the CONNECT frame", {"false"}},
       {"web_stomp.**", "the WebSocket server has no such setting", {}},
       {"web_dispatch.**", kPlugin, {}},
       {"amqp_client.ssl_options.crl_check", kOnlyClientsRevoked, {"false"}},
       {"amqp_client.**", "shovels and federation take their TLS settings from their URIs", {}},
-      {"amqp10_client.**", "AMQP 1.0 is not supported", {}},
-      {"amqp1_0.**", "AMQP 1.0 is not supported", {}},
+      {"amqp10_client.**", "shovels cannot use AMQP 1.0", {}},
+      {"amqp1_0.**", "AMQP 1.0 needs no plugin, as in RabbitMQ 4", {}},
   }));
   return *keys;
 }

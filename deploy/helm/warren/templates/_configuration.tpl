@@ -57,20 +57,22 @@ stomp.listeners.ssl.default = 61614
 stomp.listeners.tcp = none
 {{- end }}
 {{- end }}
-{{- if .Values.webStomp.enabled }}
-warren.plugins.rabbitmq_web_stomp = true
-{{- if .Values.auth.tls.enabled }}
-web_stomp.ssl.port = 15673
-web_stomp.ssl.certfile = /etc/warren/tls/tls.crt
-web_stomp.ssl.keyfile = /etc/warren/tls/tls.key
-web_stomp.ssl.cacertfile = /etc/warren/tls/ca.crt
-{{- if .Values.auth.tls.failIfNoPeerCert }}
-web_stomp.ssl.verify = verify_peer
-web_stomp.ssl.fail_if_no_peer_cert = true
+{{- range list (dict "name" "web_amqp" "tlsPort" 15677 "on" .Values.webAmqp.enabled) (dict "name" "web_stomp" "tlsPort" 15673 "on" .Values.webStomp.enabled) }}
+{{- if .on }}
+warren.plugins.rabbitmq_{{ .name }} = true
+{{- if $.Values.auth.tls.enabled }}
+{{ .name }}.ssl.port = {{ .tlsPort }}
+{{ .name }}.ssl.certfile = /etc/warren/tls/tls.crt
+{{ .name }}.ssl.keyfile = /etc/warren/tls/tls.key
+{{ .name }}.ssl.cacertfile = /etc/warren/tls/ca.crt
+{{- if $.Values.auth.tls.failIfNoPeerCert }}
+{{ .name }}.ssl.verify = verify_peer
+{{ .name }}.ssl.fail_if_no_peer_cert = true
 {{- end }}
 {{- end }}
-{{- if .Values.auth.tls.only }}
-web_stomp.tcp.listener = none
+{{- if $.Values.auth.tls.only }}
+{{ .name }}.tcp.listener = none
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.auth.tls.peerSecret }}
@@ -113,6 +115,10 @@ load_definitions = /etc/warren/definitions/load_definition.json
 {{- if .Values.webStomp.enabled }}
 {{ if not $tls.only }}- {name: web-stomp, port: 15674, value: webStomp}{{ end }}
 {{ if $tls.enabled }}- {name: web-stomps, port: 15673, value: webStompTls}{{ end }}
+{{- end }}
+{{- if .Values.webAmqp.enabled }}
+{{ if not $tls.only }}- {name: web-amqp, port: 15678, value: webAmqp}{{ end }}
+{{ if $tls.enabled }}- {name: web-amqps, port: 15677, value: webAmqpTls}{{ end }}
 {{- end }}
 {{- end -}}
 

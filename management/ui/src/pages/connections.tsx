@@ -145,11 +145,57 @@ function close(connection: Row) {
   });
 }
 
+const LINK_COLUMNS: Column[] = [
+  { label: "Session", field: "session", number: true },
+  { label: "Link", field: "link_name" },
+  { label: "Direction", field: "direction" },
+  { label: "Address", field: "address" },
+  { label: "Credit", field: "credit", number: true, format: count },
+  { label: "Window", isMinor: true, field: "window", number: true, format: count },
+  { label: "Messages", isMinor: true, field: "delivery_count", number: true, format: count },
+  { label: "Filters", isMinor: true, field: "filters" },
+];
+
+// The links of all sessions of AMQP 1.0. The window is that of the link's session, in its direction.
+function Links({ connection }: { connection: string }) {
+  const { data: sessions, error } = useLive<Row[]>(api("connections", connection, "sessions"));
+  const rows = sessions?.flatMap((session) => [
+    ...session.incoming_links.map((link: Row) => ({
+      ...link,
+      session: session.channel_number,
+      direction: "publishes",
+      address: link.target_address ?? "in each message",
+      window: session.incoming_window,
+    })),
+    ...session.outgoing_links.map((link: Row) => ({
+      ...link,
+      session: session.channel_number,
+      direction: "consumes",
+      address: link.source_address,
+      window: session.remote_incoming_window,
+      filters: link.filter.map((each: Row) => `${each.name}: ${JSON.stringify(each.value)}`).join("; "),
+    })),
+  ]);
+  return (
+    <Panel title="Links">
+      <Problem error={error} />
+      <LocalTable
+        name="links"
+        rows={rows}
+        columns={LINK_COLUMNS}
+        rowKey={(link) => `${link.session} ${link.handle}`}
+        empty={<p>This connection has no links.</p>}
+      />
+    </Panel>
+  );
+}
+
 export function Connection({ name }: { name: string }) {
   const path = api("connections", name);
   const { data: connection, error } = useLive<Row>(`${path}?${samplesOf(OBJECT_RANGES)}`);
   const channels = useLive<Row[]>(api("connections", name, "channels"));
   if (!connection) return <NotLoaded name={name} error={error} />;
+  const isAmqp10 = connection.protocol?.endsWith("AMQP 1-0");
   const mayClose = isAdministrator.value || connection.user === user.value?.name;
   return (
     <>
@@ -196,6 +242,7 @@ export function Connection({ name }: { name: string }) {
               ["Virtual host", connection.vhost],
               ["Node", connection.node],
               ["Protocol", connection.protocol],
+              ["Container", connection.container_id],
               ["Connected", time(connection.connected_at)],
               ["Login", connection.auth_mechanism],
               ["Heartbeat", `${connection.timeout} s`],
@@ -207,7 +254,8 @@ export function Connection({ name }: { name: string }) {
           />
         </Panel>
       </div>
-      <Panel title="Channels">
+      {isAmqp10 && <Links connection={name} />}
+      <Panel title={isAmqp10 ? "Sessions" : "Channels"}>
         <LocalTable
           name="channels"
           rows={channels.data}
