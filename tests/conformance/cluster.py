@@ -13,6 +13,7 @@ NODES = ("a", "b", "c")
 _LISTENERS = {"AMQP_TLS_PORT": "listeners.ssl.default",
               "STOMP_PORT": "stomp.listeners.tcp.1", "STOMP_TLS_PORT": "stomp.listeners.ssl.1",
               "STREAM_PORT": "stream.listeners.tcp.1", "STREAM_TLS_PORT": "stream.listeners.ssl.1",
+              "WEB_AMQP_PORT": "web_amqp.tcp.listener", "WEB_AMQP_TLS_PORT": "web_amqp.ssl.listener",
               "WEB_STOMP_PORT": "web_stomp.tcp.listener", "WEB_STOMP_TLS_PORT": "web_stomp.ssl.listener"}
 
 
@@ -22,7 +23,7 @@ def started(first, tls):
     variables for its ports. Each port for clients serves all nodes: the first connection goes to node
     number `first`, and every other one to the following node. `tls` contains the nodes' settings for
     TLS. In a cluster, queues are quorum queues where possible."""
-    settings = {"warren.plugins.rabbitmq_web_stomp": "true", "warren.plugins.rabbitmq_stream": "true", **tls}
+    settings = {f"warren.plugins.rabbitmq_{name}": "true" for name in ("web_amqp", "web_stomp", "stream")} | tls
     if first is None:
         server = Node(settings=settings, management=True, metrics=True)
         nodes = [server]

@@ -20,7 +20,8 @@ conformance_packages() {
     pika) echo python3 python3-pika ;;
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
-    amqplib | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
+    amqplib | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
+    proton) echo python3-pika python3-qpid-proton ;;
     stomp_py) echo python3-pika python3-stomp ;;
     stompjs)
       echo python3-pika
@@ -50,7 +51,7 @@ conformance_npm() {
 }
 
 conformance() {
-  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java stomp_py stompjs stream_js) clients=() options=()
+  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java proton rhea stomp_py stompjs stream_js) clients=() options=()
   local -a with_own_nodes=(celery_failover ansible) # --cluster and --server make no difference to them.
   local server=''
   while (($# > 0)); do
