@@ -87,6 +87,9 @@ class GuideTest(unittest.TestCase):
         # Each call of the guide's consume() returns the messages that it has prefetched.
         reader.follow([Block("", "", "python", _ONE_BY_ONE, "24\n")])
 
+    def test_amqp_1_0(self):
+        self.reader_after_dev_up().follow(blocks_of("docs/amqp-1.0.md"))
+
     def test_first_example_of_streams(self):
         self.reader_after_dev_up().follow(blocks_of("docs/streams.md")[:1])
 
