@@ -15,10 +15,13 @@ from proton.utils import BlockingConnection, ConnectionClosed, LinkDetached, Sen
 
 from tests.conformance import checks
 from tests.conformance.checks import Skip, check, expect
-from tests.harness import http_client
+from tests.harness import http_client, programs
+from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
+from tests.standby.clients import declare
 
 IS_WARREN = "WARREN_BIN" in os.environ
+FROM_FIRST = Filter({symbol("rabbitmq:stream-offset-spec"): Described(symbol("rabbitmq:stream-offset-spec"), "first")})
 
 
 def only_warren(why):
@@ -240,10 +243,9 @@ def outcomes_of_consumers():
 
 @check
 def drain_with_each_type_of_queue():
-    first = Filter({symbol("rabbitmq:stream-offset-spec"): Described(symbol("rabbitmq:stream-offset-spec"), "first")})
     for kind in ("classic", "quorum", "stream"):
         with queue(kind) as name, connect() as connection:
-            link = receiver(connection, name, options=first if kind == "stream" else None)
+            link = receiver(connection, name, options=FROM_FIRST if kind == "stream" else None)
             expect(drain(connection, link), [])
             bodies = [bytes([i]) * 900_000 for i in range(6)]
             send(connection, f"/queues/{name}", *bodies)
@@ -384,6 +386,62 @@ def operators_see_the_links_and_redrive_keeps_the_message():
         got = receiver(connection, name).receive()
         expect((got.body, got.subject), ({"a": 1}, "kept"))
 
+
+
+# Properties, application properties, two data sections and a footer, none of them in its shortest encoding.
+BARE = bytes.fromhex("00800000000000000073 d0 0000000a 00000001 b1 00000001 69"
+                     "005374 d1 00000010 00000002 a1 01 6e 81 0000000000000005"
+                     "005375 b0 00000001 61  005375 a0 01 62"
+                     "005378 d1 0000000c 00000002 a3 05 782d73756d 43")
+
+
+def next_bytes(node, name, outcome=Delivery.ACCEPTED):
+    """Returns the first message of the queue or stream as it arrives."""
+    class Collector(proton.Handler):
+        def on_delivery(self, event):
+            if not event.delivery.partial:
+                found.append(event.link.recv(event.delivery.pending))
+                event.delivery.update(outcome)
+                event.delivery.settle()
+
+    found = []
+    with connect(f"amqp://{checks.HOST}:{node.port}") as connection:
+        link = receiver(connection, name, credit=1, handler=Collector(), options=FROM_FIRST)
+        connection.wait(lambda: found)
+        link.close()
+    return found[0]
+
+
+@check
+def the_bytes_survive_dead_letters_redrive_streams_a_backup_and_a_standby():
+    only_warren("it has no standby")
+    if checks.QUORUM:
+        raise Skip("it starts its own nodes, so one run is enough")
+    programs.use(os.environ["WARREN_BIN"])
+    with Sites() as sites:
+        east, west = sites.east.node, sites.west.node
+        for name, arguments in (("log", {"x-queue-type": "stream"}), ("dead", {}),
+                                ("q", {"x-queue-type": "quorum", "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})):
+            declare(sites.east, name, arguments)
+        with connect(f"amqp://{checks.HOST}:{east.port}") as connection:
+            for name in ("log", "q"):
+                link = connection.create_sender(f"/queues/{name}").link
+                delivery = link.delivery(name)
+                link.stream(bytes.fromhex("005370 c0 02 01 41  005372 c1 07 02 a3 03 782d61 41") + BARE)
+                link.advance()
+                connection.wait(lambda delivery=delivery: delivery.remote_state)
+                expect(delivery.remote_state, Delivery.ACCEPTED)
+        seen = [next_bytes(east, "q", Delivery.REJECTED), next_bytes(east, "dead", Delivery.RELEASED)]
+        await_that(lambda: east.ctl("redrive", "dead") and {"name": "q", "messages": 1} in east.rows("list_queues", "name", "messages"),
+                   "the message has returned")
+        east.ctl("backup", east.folder / "backup")
+        for name in ("log", "q"):
+            east.ctl("restore", east.folder / "backup", "--queue", name, "--as", f"restored-{name}")
+        sites.await_copy()
+        sites.east.kill()
+        sites.failover()
+        seen += [next_bytes(west, name) for name in ("log", "q", "restored-log", "restored-q")]
+        expect([each[-len(BARE):] for each in seen], [BARE] * 6)
 
 
 if __name__ == "__main__":
