@@ -16,3 +16,12 @@ def await_that(holds, what, seconds=TIMEOUT, every=None, error=AssertionError):
             raise error(f"not reached within {seconds} s: {what() if callable(what) else what}")
         time.sleep(every or min(0.05 + waited / 10, 0.5))
     return value
+
+
+def await_count(count, wanted, what):
+    """Waits until count() has grown to `wanted`, and returns its last value. Fails only if it stops growing, so the
+    work may be as slow as the machine is."""
+    reached = count()
+    while reached < wanted:
+        reached = await_that(lambda: (now := count()) > reached and now, f"more than {reached} of {wanted} {what}")
+    return reached

@@ -157,10 +157,12 @@ class DefinitionBytesTest(TenantCase):
     def test_the_default_accepts_a_policy_for_each_name(self):
         self.start()
         names = [f"orders.{number}" for number in range(1500)]
-        self.node.api("POST", "/definitions/own", {
+        status, _ = self.node.api("POST", "/definitions/own", {
             "policies": [{"name": name, "pattern": f"^{name}$", "definition": {"alternate-exchange": "x"}} for name in names],
-            "exchanges": [{"name": name, "type": "direct", "durable": True} for name in names]})
-        self.assertEqual(len(self.node.api("GET", "/policies/own")[1]), len(names))
+            "exchanges": [{"name": name, "type": "direct", "durable": True} for name in names]}, seconds=4 * TIMEOUT)
+        self.assertIn(status, (204, 503))  # A busy machine applies them later than the API waits, and lists nothing until then.
+        await_that(lambda: len(self.node.api("GET", "/policies/own", seconds=4 * TIMEOUT)[1]) == len(names),
+                   "all policies exist", 4 * TIMEOUT)
         self.assertEqual(self.put("/exchanges/own/orders.new", {"type": "direct"})[0], 201)
 
     def test_the_default_bounds_the_steps_of_all_names_together(self):

@@ -11,7 +11,7 @@ import unittest
 from tests.harness import programs
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp
-from tests.harness.waiting import TIMEOUT, await_that
+from tests.harness.waiting import TIMEOUT, await_count, await_that
 from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, consume, declare, numbers, publish, set_policy, take
 from tests.standby.link import Link
 from tests.standby.losses import read_stream, restore_directory, save_directory
@@ -141,6 +141,9 @@ class DeadLetterTest(LinkTest):
     def arrived(self, site):
         return sum(row["messages"] for row in site.node.rows("list_queues") if row["name"].startswith("t"))
 
+    def await_letters(self, site, wanted):
+        self.assertEqual(await_count(lambda: self.arrived(site), wanted, "letters arrive"), wanted)
+
     def test_a_switchover_waits_for_letters_that_have_left_their_queue(self):
         site = self.switch_over([b"x" * 20_000] * 600)
         self.assertEqual(len(take(site, "t0")), 600)
@@ -160,7 +163,7 @@ class DeadLetterTest(LinkTest):
         with switching_over(sites.west, 4 * TIMEOUT) as switchover:
             self.assertEqual(switchover.wait(), 0)
         sites.exchange_roles()
-        await_that(lambda: self.arrived(sites.west) >= 400, "all letters arrive", 2 * TIMEOUT)
+        self.await_letters(sites.west, 400)
         self.assertEqual(bodies_of(take(sites.west, "t0")), numbers(400))
 
     def test_messages_that_have_expired_at_their_consumer_arrive_after_a_failover(self):
@@ -208,12 +211,12 @@ class DeadLetterTest(LinkTest):
     def test_the_new_site_routes_the_slow_letters_of_a_tenant(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         self.assertEqual(set(re.findall(r"dead_letter\.\w+", self.old_log())), {"dead_letter.returned"})
-        await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
+        self.await_letters(site, 600)
 
     def test_returned_letters_outlast_their_queue(self):
         site = self.switch_over([b"x"] * 600, limits={"max-stored-bytes": 10 ** 9})
         site.node.ctl("delete_queue", "source")
-        await_that(lambda: self.arrived(site) == 600, "all letters arrive", 2 * TIMEOUT)
+        self.await_letters(site, 600)
 
     def check_letters_without_a_lasting_queue(self, fields, is_deleted):
         sites = self.enterContext(Sites())
@@ -232,7 +235,7 @@ class DeadLetterTest(LinkTest):
         with switching_over(sites.west, 4 * TIMEOUT) as switchover:
             self.assertEqual(switchover.wait(), 0)
         sites.exchange_roles()
-        await_that(lambda: self.arrived(sites.west) == 1000, lambda: f"all arrive: {self.arrived(sites.west)}", 2 * TIMEOUT)
+        self.await_letters(sites.west, 1000)
 
     def test_the_new_site_routes_the_slow_letters_of_a_deleted_queue(self):
         self.check_letters_without_a_lasting_queue({"durable": True}, is_deleted=True)
@@ -244,7 +247,7 @@ class DeadLetterTest(LinkTest):
         site = self.switch_over([b"x" * 20_000] * 100, targets=20, is_slow=False, limits={"max-stored-bytes": 4_000_000})
         self.assertLess(self.arrived(site), 1000)
         site.node.ctl("clear_vhost_limits")
-        await_that(lambda: self.arrived(site) == 2000, "all letters arrive", 2 * TIMEOUT)
+        self.await_letters(site, 2000)
 
 
 class KeptQueuesTest(LinkTest):
