@@ -196,6 +196,8 @@ class Broker {
   // Calls replication::Group::ResumeVoting() for all replicas. Returns how many of them vote again.
   size_t ResumeVoting();
   void EndAmnesia(replication::GroupId id);  // See replication::Group::EndAmnesia().
+  // See replication::Group::FetchOnlyFrom().
+  void FetchOnlyFrom(replication::GroupId id, const raft::NodeSet& nodes);
   // Removes the lost nodes from the cluster, with the queues that existed only on them.
   absl::Status ForgetLost(const std::vector<replication::NodeId>& lost);
 

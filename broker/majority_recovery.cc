@@ -26,15 +26,16 @@ constexpr absl::Duration kForgetTimeout = absl::Seconds(20);
 
 StrandedMember StrandedMemberOf(const Group& group, const std::vector<NodeId>& remaining) {
   StrandedMember member{.group = group.group(),
-                        .last = {},
+                        .last = group.LastEntry(),
+                        .is_whole = group.IsRunning() && group.IsComplete(),
+                        .has_failed = !group.View().fault.empty(),
+                        .is_beyond_repair = group.IsBeyondRepair(),
                         .is_stranded = IsStranded(group, remaining),
                         .leads = group.leads(),
                         .is_empty = group.Members().empty()};
   const raft::Core* const core = group.core();
   if (core == nullptr) return member;
   const raft::Membership& members = core->membership();
-  member.last = core->last();
-  member.is_whole = true;
   member.is_amnesiac = core->GetStatus().hard_state.amnesiac;
   member.voters.assign(members.voters.begin(), members.voters.end());
   member.outgoing_voters.assign(members.outgoing.begin(), members.outgoing.end());
@@ -110,6 +111,12 @@ size_t Broker::ResumeVoting() {
 void Broker::EndAmnesia(GroupId id) {
   node_->Do(node_->ShardOfGroup(id), [id](Shard& shard) {
     if (Group* const group = shard.Find(id)) group->EndAmnesia();
+  });
+}
+
+void Broker::FetchOnlyFrom(GroupId id, const raft::NodeSet& nodes) {
+  node_->Do(node_->ShardOfGroup(id), [&](Shard& shard) {
+    if (Group* const group = shard.Find(id)) group->FetchOnlyFrom(nodes);
   });
 }
 

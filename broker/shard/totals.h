@@ -136,7 +136,9 @@ struct CriticalGroup {
 struct StrandedMember {
   cluster::GroupId group;
   raft::EntryId last;        // Of its log.
-  bool is_whole = false;     // False: the replica still waits for entries from the lost nodes.
+  bool is_whole = false;     // False: the replica fetches entries, or has failed.
+  bool has_failed = false;
+  bool is_beyond_repair = false;
   bool is_stranded = false;  // See broker/catalog/stranded.h.
   bool leads = false;
   bool is_amnesiac = false;

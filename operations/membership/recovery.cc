@@ -20,6 +20,8 @@ namespace {
 using cluster::GroupId;
 using cluster::NodeId;
 
+constexpr base::Polling kAwaiting{.within = absl::Seconds(15), .every = absl::Milliseconds(200)};
+
 absl::Status Refuse(const std::string& text) { return absl::FailedPreconditionError(text); }
 
 bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
@@ -92,6 +94,35 @@ class Recovery {
     return AskAll(member_list, request, plan);
   }
 
+  // Lets the awaited replicas finish their fetches without the lost nodes, and plans again.
+  absl::Status EndFetches(const MemberList& member_list, const std::vector<NodeId>& lost,
+                          const cluster::Pattern& names, RecoveryPlan* plan) const {
+    absl::Status status;
+    base::PollUntil(kAwaiting, [&] {
+      const RecoveryPlan::GroupsByNode fetches = plan->AwaitedFetches();
+      if (fetches.empty()) return true;
+      for (const auto& [node, groups] : fetches) {
+        api::GoOnAloneRequest request;
+        for (const GroupId group : groups) request.add_end_fetches(group.value());
+        for (const NodeId gone : lost) request.add_lost(gone.value());
+        Tell(node, request).IgnoreError();  // The next plan shows the result.
+      }
+      *plan = RecoveryPlan();
+      status = MakePlan(member_list, lost, plan);
+      plan->Select(names);
+      return !status.ok();
+    });
+    return status;
+  }
+
+  // For a request that has no rows.
+  absl::Status Tell(NodeId node, const api::GoOnAloneRequest& request) const {
+    if (node != context_.Self())
+      return context_.host.Call(node, "RecoveryAdmin/GoOnAlone", request, kCommandTimeout).status;
+    GoOnAlone(context_, request);
+    return absl::OkStatus();
+  }
+
   absl::Status AskAll(const MemberList& member_list, const api::ListStrandedRequest& request,
                       RecoveryPlan* plan) const {
     for (const NodeId node : IdsOf<NodeId>(request.remaining())) {
@@ -121,8 +152,7 @@ class Recovery {
   // may lead queues.
   absl::Status CarryOut(const MemberList& member_list, const std::vector<NodeId>& lost,
                         RecoveryPlan* plan) const {
-    if (const NodeId node = plan->CatalogWaitsFor(); !node.IsNone())
-      return Refuse("the catalog: " + RecoveryPlan::WhyWaiting(member_list.NameOf(node)));
+    if (const auto why = plan->WhyCatalogWaits(member_list)) return Refuse("the catalog: " + *why);
     RecoveryPlan::Voters voters = plan->VotersToResume();
     const bool resumes_voters = !voters.empty();
     RecoveryPlan::Voters of_catalog;
@@ -158,12 +188,7 @@ class Recovery {
     }
     absl::Status result;
     for (const auto& [node, request] : requests) {
-      if (node == context_.Self()) {
-        GoOnAlone(context_, request);
-        continue;
-      }
-      const absl::Status status =
-          context_.host.Call(node, "RecoveryAdmin/GoOnAlone", request, kCommandTimeout).status;
+      const absl::Status status = Tell(node, request);
       if (status.ok()) continue;
       result = Refuse(absl::StrCat(context_.Nodes().NameOf(node), ": ", status.message()));
       for (const GroupId group : IdsOf<GroupId>(request.resume_voting()))
@@ -174,10 +199,9 @@ class Recovery {
 
   void AwaitElections(const MemberList& member_list, const std::vector<NodeId>& lost,
                       RecoveryPlan* plan) const {
-    constexpr absl::Duration kElectionTimeout = absl::Seconds(15);
     auto waiting = plan->VotersToResume();
     if (waiting.empty()) return;
-    base::PollUntil({.within = kElectionTimeout, .every = absl::Milliseconds(200)}, [&] {
+    base::PollUntil(kAwaiting, [&] {
       api::ListStrandedRequest request = RequestFor(member_list, lost);
       for (const auto& [group, nodes] : waiting) request.add_groups(group.value());
       RecoveryPlan now;
@@ -240,6 +264,8 @@ class Recovery {
       row.mutable_member()->set_last_term(member.last.term.value());
       row.mutable_member()->set_last_index(member.last.index.value());
       row.mutable_member()->set_is_whole(member.is_whole);
+      row.mutable_member()->set_has_failed(member.has_failed);
+      row.mutable_member()->set_is_beyond_repair(member.is_beyond_repair);
       row.mutable_member()->set_is_stranded(member.is_stranded);
       row.mutable_member()->set_leads(member.leads);
       for (const NodeId voter : member.voters) {
@@ -336,6 +362,7 @@ absl::StatusOr<std::vector<api::Recovered>> RecoverMajority(
   WARREN_RETURN_IF_ERROR(recovery.MakePlan(member_list, lost, &plan));
   plan.Select(*names);
   if (!request.for_good()) return plan.Rows(member_list, RecoveryPlan::Stage::kPlanned);
+  WARREN_RETURN_IF_ERROR(recovery.EndFetches(member_list, lost, *names, &plan));
   WARREN_RETURN_IF_ERROR(recovery.CarryOut(member_list, lost, &plan));
   return plan.Rows(member_list, RecoveryPlan::Stage::kDone);
 }
@@ -394,6 +421,11 @@ absl::StatusOr<std::vector<api::StrandedGroup>> ListStranded(
 std::vector<api::GoneOn> GoOnAlone(const Context& context, const api::GoOnAloneRequest& request) {
   for (const GroupId group : IdsOf<GroupId>(request.resume_voting()))
     context.broker.EndAmnesia(group);
+  const api::ListStrandedRequest nodes = RequestFor(context.Nodes(), IdsOf<NodeId>(request.lost()));
+  raft::NodeSet remaining;
+  for (const uint64_t node : nodes.remaining()) remaining.Insert(NodeId(node));
+  for (const GroupId group : IdsOf<GroupId>(request.end_fetches()))
+    context.broker.FetchOnlyFrom(group, remaining);
   if (request.groups().empty()) return {};
   return Recovery(context).GoOnHere(IdsOf<GroupId>(request.groups()),
                                     IdsOf<NodeId>(request.forget()));

@@ -28,8 +28,21 @@ bool RecoveryPlan::CompleteMajority(const Group& group,
   return missing <= 0;
 }
 
+cluster::NodeId RecoveryPlan::FindAwaited(const Group& group, Awaited awaited) {
+  for (const auto& [node, replica] : group.replicas) {
+    if (replica.is_whole || replica.is_beyond_repair || group.has_leader) continue;
+    if (!group.best.is_whole() || replica.last > group.replicas.at(group.best_at).last ||
+        (awaited == Awaited::kAnyFetch && !replica.has_failed))
+      return node;
+  }
+  return {};
+}
+
 RecoveryPlan::Remedy RecoveryPlan::RemedyFor(const Group& group) const {
-  if (group.best.is_stranded() && !group.has_leader) return {.goes_on_alone = group.best_at};
+  if (group.best.is_stranded() && !group.has_leader) {
+    const cluster::NodeId awaited = FindAwaited(group, Awaited::kLongerLog);
+    return awaited.IsNone() ? Remedy{.goes_on_alone = group.best_at} : Remedy{.waits_for = awaited};
+  }
   const auto is_voter = [&group](cluster::NodeId node) {
     return std::ranges::count(group.view.voters(), node.value()) +
                std::ranges::count(group.view.outgoing_voters(), node.value()) >
@@ -47,10 +60,8 @@ RecoveryPlan::Remedy RecoveryPlan::RemedyFor(const Group& group) const {
   const bool can_elect = CompleteMajority(group, group.view.voters(), &needed) &&
                          CompleteMajority(group, group.view.outgoing_voters(), &needed);
   if (can_elect ? needed.empty() : !has_lost_voter || group.has_leader || group.is_gone) return {};
-  // Such a replica may be the only one with the latest entries.
-  const auto fetching =
-      std::ranges::find_if(group.replicas, [](const auto& each) { return !each.second.is_whole; });
-  if (fetching != group.replicas.end() && !group.has_leader) return {.waits_for = fetching->first};
+  if (const cluster::NodeId awaited = FindAwaited(group, Awaited::kAnyFetch); !awaited.IsNone())
+    return {.waits_for = awaited};
   if (!can_elect) return {.goes_on_alone = group.best_at};  // A voter has no replica.
   if (!has_lost_voter && !has_lost_nodes_) return {.needs_operator = true};
   // A learner cannot win the election, but may have entries that the voters have lost.
@@ -73,9 +84,13 @@ void RecoveryPlan::Add(cluster::NodeId node, const admin::v1::StrandedGroup& see
     group.row.set_type(seen.type());
   }
   if (seen.has_member() || seen.is_amnesiac()) {
-    group.replicas[node] = {.last = {seen.member().last_term(), seen.member().last_index()},
-                            .is_whole = seen.member().is_whole() || seen.is_amnesiac(),
-                            .is_amnesiac = seen.is_amnesiac()};
+    const admin::v1::StrandedGroup::Member& member = seen.member();
+    group.replicas[node] = {.last = {member.last_term(), member.last_index()},
+                            .is_whole = member.is_whole() || !seen.has_member(),
+                            .is_amnesiac = seen.is_amnesiac(),
+                            .has_failed = member.has_failed(),
+                            .is_beyond_repair = member.is_beyond_repair(),
+                            .has_older_version = member.is_whole() && member.voters().empty()};
   }
   if (!seen.has_member()) return;
   group.has_leader = group.has_leader || seen.member().leads();
@@ -110,22 +125,41 @@ cluster::NodeId RecoveryPlan::CatalogAt() const {
   return found == groups_.end() ? cluster::NodeId() : RemedyFor(found->second).goes_on_alone;
 }
 
-cluster::NodeId RecoveryPlan::CatalogWaitsFor() const {
+std::optional<std::string> RecoveryPlan::WhyCatalogWaits(
+    const broker::MemberList& member_list) const {
   const auto found = groups_.find(broker::kCatalogGroup);
-  return found == groups_.end() ? cluster::NodeId() : RemedyFor(found->second).waits_for;
+  if (found == groups_.end()) return std::nullopt;
+  const cluster::NodeId node = RemedyFor(found->second).waits_for;
+  if (node.IsNone()) return std::nullopt;
+  return WhyWaiting(found->second, node, member_list.NameOf(node), Stage::kDone);
 }
 
-std::string RecoveryPlan::WhyWaiting(const std::string& node) {
-  return absl::StrCat("it cannot elect a leader while ", node,
-                      " fetches damaged entries; repeat the command later. "
-                      "If only lost nodes had them, stop ",
-                      node,
-                      " and name it as lost, too; that gives up all its data. Do not name a node "
-                      "that is already removed");
+std::string RecoveryPlan::WhyWaiting(const Group& group, cluster::NodeId node,
+                                     const std::string& name, Stage stage) {
+  if (group.replicas.at(node).has_failed) {
+    return absl::StrCat("its longest log is on ", name,
+                        ", whose replica has stopped. Correct the cause that group.failed names "
+                        "there, restart that node, and repeat the command without a node. Or stop "
+                        "it and name it as lost; that gives up all its data");
+  }
+  if (stage == Stage::kPlanned)
+    return absl::StrCat("would continue after ", name, " has fetched what the other nodes have");
+  return absl::StrCat("it waits while ", name,
+                      " fetches damaged entries; repeat the command later, and name only nodes "
+                      "that are still members");
 }
 
-std::map<cluster::NodeId, std::vector<cluster::GroupId>> RecoveryPlan::QueuesByNode() const {
-  std::map<cluster::NodeId, std::vector<cluster::GroupId>> queues;
+RecoveryPlan::GroupsByNode RecoveryPlan::AwaitedFetches() const {
+  GroupsByNode fetches;
+  for (const auto& [id, group] : groups_) {
+    const cluster::NodeId node = RemedyFor(group).waits_for;
+    if (!node.IsNone() && !group.replicas.at(node).has_failed) fetches[node].push_back(id);
+  }
+  return fetches;
+}
+
+RecoveryPlan::GroupsByNode RecoveryPlan::QueuesByNode() const {
+  GroupsByNode queues;
   for (const auto& [id, group] : groups_) {
     const cluster::NodeId node = RemedyFor(group).goes_on_alone;
     if (id != broker::kCatalogGroup && !node.IsNone()) queues[node].push_back(id);
@@ -154,6 +188,7 @@ void RecoveryPlan::Fail(cluster::GroupId id, std::string why) {
 std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& member_list,
                                                      Stage stage) const {
   const bool is_done = stage == Stage::kDone;
+  const auto is_on_older_node = [](const auto& each) { return each.second.has_older_version; };
   std::vector<admin::v1::Recovered> rows;
   for (const auto& [id, group] : groups_) {
     admin::v1::Recovered row = group.row;
@@ -170,9 +205,13 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
     } else if (group.lacks_replica && group.best_at.IsNone()) {
       row.set_result("lost: no node has a replica; delete the queue and declare it again");
     } else if (!remedy.waits_for.IsNone()) {
-      row.set_result(WhyWaiting(member_list.NameOf(remedy.waits_for)));
+      row.set_result(WhyWaiting(group, remedy.waits_for, member_list.NameOf(remedy.waits_for), stage));
     } else if (remedy.needs_operator) {
       row.set_result("it has no leader, and no member is lost; see resume_voting");
+    } else if (!group.has_leader && std::ranges::any_of(group.replicas, is_on_older_node)) {
+      row.set_result(
+          "it has no leader, and a node with an older version does not report whether its replica "
+          "can vote; if this lasts, upgrade that node and repeat the command");
     } else {
       continue;  // The group has a majority without the lost nodes.
     }

@@ -10,6 +10,7 @@
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/records/records.h"
 #include "proto/admin.pb.h"
+#include <optional>
 
 namespace warren::operations {
 
@@ -21,6 +22,8 @@ namespace warren::operations {
 // A replica that may have lost data, an amnesiac, does not vote until all other voters have
 // answered it, which a lost one never does. If the group needs such replicas, the fewest that
 // suffice vote again. If a voter that it needs has no replica, it continues like a stranded one.
+//
+// A replica that fetches entries or has failed may have the longest log. The group waits for it.
 //
 // Thread safety: a plain value.
 class RecoveryPlan {
@@ -39,9 +42,11 @@ class RecoveryPlan {
 
   // Returns no node if the catalog has a majority.
   cluster::NodeId CatalogAt() const;
-  cluster::NodeId CatalogWaitsFor() const;  // Returns the node that prevents its recovery, if any.
-  static std::string WhyWaiting(const std::string& node);
-  std::map<cluster::NodeId, std::vector<cluster::GroupId>> QueuesByNode() const;
+  // Returns nothing unless a replica prevents the recovery of the catalog.
+  std::optional<std::string> WhyCatalogWaits(const broker::MemberList& member_list) const;
+  using GroupsByNode = std::map<cluster::NodeId, std::vector<cluster::GroupId>>;
+  GroupsByNode QueuesByNode() const;
+  GroupsByNode AwaitedFetches() const;
 
   using Voters = std::map<cluster::GroupId, std::vector<cluster::NodeId>>;
   Voters VotersToResume() const;
@@ -56,6 +61,9 @@ class RecoveryPlan {
     std::pair<uint64_t, uint64_t> last = {};  // The term and the index of its last entry.
     bool is_whole = false;
     bool is_amnesiac = false;
+    bool has_failed = false;
+    bool is_beyond_repair = false;
+    bool has_older_version = false;  // It does not report whether it is an amnesiac.
   };
   struct Group {
     admin::v1::Recovered row;
@@ -71,11 +79,15 @@ class RecoveryPlan {
   struct Remedy {  // At most one field is set.
     cluster::NodeId goes_on_alone = {};
     std::vector<cluster::NodeId> votes_again = {};
-    cluster::NodeId waits_for = {};  // It fetches damaged entries.
+    cluster::NodeId waits_for = {};  // It fetches damaged entries, or has failed.
     bool needs_operator = false;
   };
 
   Remedy RemedyFor(const Group& group) const;
+  enum class Awaited : uint8_t { kLongerLog, kAnyFetch };
+  static cluster::NodeId FindAwaited(const Group& group, Awaited awaited);
+  static std::string WhyWaiting(const Group& group, cluster::NodeId node, const std::string& name,
+                                Stage stage);
   // Adds the amnesiacs that a majority of `voters` needs, those with the longest logs. Returns
   // false if even all of them are too few.
   static bool CompleteMajority(const Group& group,

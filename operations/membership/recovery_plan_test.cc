@@ -27,6 +27,7 @@ class RecoveryPlanTest : public ::testing::Test {
     admin::v1::StrandedGroup row = Report();
     row.mutable_member()->set_is_whole(true);
     row.mutable_member()->set_last_term(1);
+    for (const uint64_t voter : {1u, 2u, 3u}) row.mutable_member()->add_voters(voter);
     row.mutable_member()->set_last_index(last_index);
     row.mutable_member()->set_is_stranded(seems == Seems::kStranded);
     row.mutable_member()->set_leads(seems == Seems::kLeader);
@@ -41,6 +42,17 @@ class RecoveryPlanTest : public ::testing::Test {
     row.mutable_member()->set_last_index(last_index);
     row.mutable_member()->mutable_voters()->Add(voters.begin(), voters.end());
     plan_.Add(cluster::NodeId(node), row);
+  }
+  enum class Is : uint8_t { kFetching, kBeyondRepair, kFailed };
+  void AddIncomplete(uint64_t node, uint64_t last_term, Is is) {
+    admin::v1::StrandedGroup row = Report();
+    row.mutable_member()->set_last_term(last_term);
+    row.mutable_member()->set_is_beyond_repair(is == Is::kBeyondRepair);
+    row.mutable_member()->set_has_failed(is == Is::kFailed);
+    plan_.Add(cluster::NodeId(node), row);
+  }
+  static auto At(uint64_t node) {
+    return ElementsAre(Pair(cluster::NodeId(node), ElementsAre(kGroup)));
   }
   static auto Only(uint64_t node) {
     return ElementsAre(Pair(kGroup, ElementsAre(cluster::NodeId(node))));
@@ -58,7 +70,7 @@ TEST_F(RecoveryPlanTest, TheLongestLogContinues) {
   AddReplica(1, 10, Seems::kStranded);
   AddReplica(2, 12, Seems::kStranded);
   AddReplica(3, 11, Seems::kElectable);
-  EXPECT_THAT(plan_.QueuesByNode(), ElementsAre(Pair(cluster::NodeId(2), ElementsAre(kGroup))));
+  EXPECT_THAT(plan_.QueuesByNode(), At(2));
 }
 
 TEST_F(RecoveryPlanTest, AReplicaThatMissedAChangeOfMembersDoesNotTakeOver) {
@@ -79,7 +91,7 @@ TEST_F(RecoveryPlanTest, OnlyTheAmnesiacsThatAMajorityNeedsVoteAgain) {
 
 TEST_F(RecoveryPlanTest, AGroupWhoseOtherVoterHasNoReplicaContinuesAlone) {
   AddVoter(1, 12, Votes::kYes, {1, 2, 5});
-  EXPECT_THAT(plan_.QueuesByNode(), ElementsAre(Pair(cluster::NodeId(1), ElementsAre(kGroup))));
+  EXPECT_THAT(plan_.QueuesByNode(), At(1));
 }
 
 TEST_F(RecoveryPlanTest, AVoterThatTheCallerDoesNotKnowIsNotGivenUp) {
@@ -95,11 +107,36 @@ TEST_F(RecoveryPlanTest, NothingIsGivenUpWhileAReplicaFetchesEntries) {
   AddVoter(1, 10, Votes::kYes);
   AddVoter(2, 10, Votes::kYes);
   AddVoter(3, 10, Votes::kNo);
-  admin::v1::StrandedGroup fetching = Report();
-  fetching.mutable_member()->set_is_whole(false);
-  plan_.Add(cluster::NodeId(4), fetching);
+  AddIncomplete(4, 0, Is::kFetching);
   EXPECT_THAT(plan_.VotersToResume(), IsEmpty());
-  EXPECT_THAT(Rows().at(0).result(), HasSubstr("fetches damaged entries"));
+  EXPECT_THAT(Rows().at(0).result(), HasSubstr("has fetched"));
+}
+
+TEST_F(RecoveryPlanTest, AStrandedGroupWaitsOnlyForALongerLogThatCanBeRepaired) {
+  AddReplica(1, 10, Seems::kStranded);
+  AddIncomplete(2, 2, Is::kFetching);
+  EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
+  EXPECT_THAT(plan_.AwaitedFetches(), At(2));
+  AddIncomplete(2, 2, Is::kBeyondRepair);
+  EXPECT_THAT(plan_.QueuesByNode(), At(1));
+  AddIncomplete(2, 1, Is::kFetching);
+  EXPECT_THAT(plan_.QueuesByNode(), At(1));
+}
+
+TEST_F(RecoveryPlanTest, AFailedReplicaIsNoVoter) {
+  AddVoter(1, 10, Votes::kYes, {1, 2, 5});
+  AddIncomplete(2, 0, Is::kFailed);
+  EXPECT_THAT(plan_.QueuesByNode(), At(1));
+  AddIncomplete(2, 2, Is::kFailed);
+  EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
+  EXPECT_THAT(plan_.AwaitedFetches(), IsEmpty());
+  EXPECT_THAT(Rows().at(0).result(), HasSubstr("replica has stopped"));
+}
+
+TEST_F(RecoveryPlanTest, AReplicaOnAnOlderNodeIsNotKnownToVote) {
+  AddVoter(1, 10, Votes::kYes, {1, 2, 5});
+  AddVoter(2, 10, Votes::kYes, {});
+  EXPECT_THAT(Rows().at(0).result(), HasSubstr("older version"));
 }
 
 TEST_F(RecoveryPlanTest, AnEmptyAmnesiacVotesAgainAlsoIfTheLostNodeWasNoVoter) {
@@ -117,7 +154,7 @@ TEST_F(RecoveryPlanTest, ALearnerWithEntriesThatTheVotersHaveLostContinues) {
   EXPECT_THAT(plan_.VotersToResume(), Only(2));
   AddVoter(3, 12, Votes::kNo, {1, 2, 5});
   EXPECT_THAT(plan_.VotersToResume(), IsEmpty());
-  EXPECT_THAT(plan_.QueuesByNode(), ElementsAre(Pair(cluster::NodeId(3), ElementsAre(kGroup))));
+  EXPECT_THAT(plan_.QueuesByNode(), At(3));
 }
 
 TEST_F(RecoveryPlanTest, AGroupWithALeaderIsNotChanged) {

@@ -274,3 +274,21 @@ class DamagedSurvivor(WithRecovery):
         self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok")
         self.await_service(self.a)
         await_that(lambda: messages(self.a).get("q") == 1, "the queue is back")
+
+    def test_a_replica_that_waits_for_a_lost_node_keeps_the_messages_before_its_damage(self):
+        publish(self.b, "q", b"all have it", **QUORUM)
+        self.nodes.await_votes()
+        self.a.stop()
+        for body in (b"two have it", b"two have it", b"damaged later", b"after the damage"):
+            publish(self.b, "q", body, **QUORUM)
+        self.b.stop()
+        self.c.kill()
+        for file in pathlib.Path(self.b.data).rglob("*"):
+            if file.is_file() and (at := file.read_bytes().find(b"damaged later")) >= 0:
+                with file.open("r+b") as opened:
+                    opened.seek(at)
+                    opened.write(b"XXXX")
+        self.start(self.a, self.b)
+        await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
+        self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok")
+        await_that(lambda: messages(self.a).get("q") == 3, "the queue is back")

@@ -175,9 +175,13 @@ base::IntervalSet Fetcher::Unobtainable() const {
   for (const Source& source : sources_) {
     base::IntervalSet open = lacking_;
     open.Subtract(source.refused);
-    if (!open.empty()) return {};
+    if (!open.empty() && !source.is_lost) return {};
   }
   return lacking_;
+}
+
+void Fetcher::RelyOnlyOn(const raft::NodeSet& nodes) {
+  for (Source& source : sources_) source.is_lost = !nodes.Contains(source.node);
 }
 
 base::IntervalSet Fetcher::LackedBy(const raft::NodeSet& nodes) const {

@@ -64,6 +64,10 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
+  // Returns whether an unobtainable entry is part of the snapshot.
+  bool IsBeyondRepair() const { return Unobtainable().First().value_or(UINT64_MAX) <= base_.value(); }
+  // Call if all other nodes are lost. Unobtainable() then needs no report from them.
+  void RelyOnlyOn(const raft::NodeSet& nodes);
   // Returns the missing entries that a replica on each of these nodes has reported not to have. A
   // node without a replica proves nothing, because its replica may have moved.
   base::IntervalSet LackedBy(const raft::NodeSet& nodes) const;
@@ -89,6 +93,7 @@ class Fetcher {
     base::IntervalSet refused;  // Entries that this source does not have.
     base::MonotonicTime busy_until;
     bool has_replica = true;  // According to its last answer.
+    bool is_lost = false;
   };
   // Returns the position of the next source to ask, and the entries that it may have.
   std::optional<size_t> PickSource(base::MonotonicTime now, TrustsFn trusts,

@@ -123,6 +123,19 @@ TEST_F(FetcherTest, EntriesMissingOnOneMemberAreRequestedFromAnother) {
   EXPECT_EQ(fetcher.Unobtainable(), Set({{10, 10}}));
 }
 
+TEST_F(FetcherTest, ASilentMemberIsAwaitedUntilItIsDeclaredLost) {
+  distrusted_ = NodeId(3);
+  for (const uint64_t index : {50u, 51u}) {
+    Fetcher fetcher = Make(config_, Set({{index, index}}));
+    Poll(fetcher);
+    Answer(fetcher, {});
+    EXPECT_TRUE(fetcher.Unobtainable().empty());
+    fetcher.RelyOnlyOn({NodeId(2)});
+    EXPECT_EQ(fetcher.Unobtainable(), Set({{index, index}}));
+    EXPECT_EQ(fetcher.IsBeyondRepair(), index == 50);
+  }
+}
+
 TEST_F(FetcherTest, EntriesMissingEverywhereAreRequestedAgainLater) {
   Fetcher fetcher = Make(config_, Set({{10, 10}}));
   for (int i = 0; i < 2; ++i) {

@@ -335,6 +335,12 @@ raft::NodeSet Group::Members() const {
   return found->snapshot->membership.AllMembers();
 }
 
+raft::EntryId Group::LastEntry() const {
+  if (core_.has_value()) return core_->last();
+  const auto found = ports_->log().Describe(id_);
+  return found.ok() ? found->last : raft::EntryId();
+}
+
 bool Group::WantsTick() const { return IsRunning() && (core_->WantsTick() || MustHandOver()); }
 
 std::optional<raft::LogTime> Group::NextDeadline() const {

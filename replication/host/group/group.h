@@ -145,6 +145,8 @@ class Group final : public GroupHandle {
   bool EndAmnesia();  // The same without the wait, if a voter is known to be lost.
   // For the permanent loss of a majority. Read raft::GoOnAlone first.
   raft::StepResult GoOnAlone();
+  // Call if all other nodes are lost. If only those had a missing entry, the log ends before it.
+  void FetchOnlyFrom(const raft::NodeSet& nodes);
 
   // ---- Linearizable reads, for the machine of the leader
 
@@ -207,6 +209,9 @@ class Group final : public GroupHandle {
   // Returns false while this replica is mending or installs a snapshot. The repair of a running
   // replica does not count: only reads of the damaged entries wait for it.
   bool IsComplete() const { return core_.has_value() && !repair_.IsInstalling(); }
+  // Returns true if this replica cannot become complete without the snapshot of a leader.
+  bool IsBeyondRepair() const { return repair_.fetcher() && repair_.fetcher()->IsBeyondRepair(); }
+  raft::EntryId LastEntry() const;  // Also available while mending, and after a failure.
   // The entries that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
   const base::IntervalSet& lost() const { return repair_.lost(); }
@@ -266,6 +271,8 @@ class Group final : public GroupHandle {
   raft::StepResult Step(const raft::Event& event);
   void EndLateSnapshots(base::MonotonicTime now);
   raft::LogTime WallTime() const;
+  // The entries of a copy have the times of their source, which may be much earlier.
+  raft::LogTime TimeOfOwnEntries() const { return traits_.copy_of ? raft::LogTime() : Clock(); }
   bool HasRoom() const;
 
   // group_members.cc: changes of members, and recovery by an operator.

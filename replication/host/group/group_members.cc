@@ -23,9 +23,7 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || storage_ != Storage::kOnDisk || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
-  // The entries of a copy have the times of their source, which may be much earlier.
-  const raft::LogTime time = traits_.copy_of ? raft::LogTime() : Clock();
-  const raft::StepResult result = Step(raft::ProposeConfigChange{.change = change, .clock = time});
+  const raft::StepResult result = Step(raft::ProposeConfigChange{.change = change, .clock = TimeOfOwnEntries()});
   // Pump() repeats a refused promotion. Scheduling it after a refusal would never let it rest.
   if (core_->HasOutput()) ports_->Touch(id_);
   return result;
@@ -121,7 +119,13 @@ bool Group::EndAmnesia() {
 raft::StepResult Group::GoOnAlone() {
   if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
   ports_->Touch(id_);
-  return Step(raft::GoOnAlone{.clock = Clock()});
+  return Step(raft::GoOnAlone{.clock = TimeOfOwnEntries()});
+}
+
+void Group::FetchOnlyFrom(const raft::NodeSet& nodes) {
+  if (repair_.fetcher() == nullptr) return;
+  repair_.fetcher()->RelyOnlyOn(nodes);
+  ports_->Touch(id_);
 }
 
 }  // namespace warren::replication
