@@ -19,6 +19,7 @@
 #include "broker/catalog/replicas/catalog_replica_reconciler.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/limits/alarms.h"
+#include "broker/messages/annotations.h"
 #include "broker/settings/config.h"
 #include "broker/shard/shard_broker.h"
 #include "replication/session/dead_letter_sink.h"
@@ -105,6 +106,12 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   void OnQueueExpired(replication::GroupId group) override { HomeOf(group).OnExpired(group); }
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages) override {
     HomeOf(group).OnDeliveryLimit(group, messages);
+  }
+  base::Bytes Annotate(base::Bytes content, const base::Bytes& annotations) const override {
+    return WithAnnotations(content, annotations);
+  }
+  void OnNotAnnotated(replication::GroupId group, uint64_t messages) override {
+    HomeOf(group).OnNotAnnotated(group, messages);
   }
   uint64_t OnDiscarded(replication::GroupId group, queue::Departure why,
                        uint64_t messages) override {

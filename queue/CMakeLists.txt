@@ -3,6 +3,8 @@ warren_library(
   OPTIMISED
   SOURCES
     messages/accepted_times.cc
+    annotations.cc
+    messages/annotation_table.cc
     messages/bit_packed.cc
     messages/column.cc
     messages/column_codec.cc
@@ -82,6 +84,7 @@ warren_test(
     machine/consumers_test.cc
     machine/dead_letter_queue_test.cc
     messages/lease_table_test.cc
+    machine/machine_annotations_test.cc
     machine/machine_arguments_test.cc
     machine/machine_consumers_test.cc
     machine/machine_dead_letter_test.cc

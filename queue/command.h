@@ -186,6 +186,9 @@ struct Settlement {
   KeyRange keys;
   // kReturn, kFail: earliest time of the redelivery, overrides delayed retry; 0 if not set.
   Time not_before;
+  // Are added to each message before the verdict takes effect; see queue/annotations.h. At most
+  // kAnnotationBytesMax. Ignored before Machine::kAnnotationsVersion. Requires protocol version 14.
+  base::Bytes annotations = {};
   friend bool operator==(const Settlement&, const Settlement&) = default;
 };
 struct Settle {

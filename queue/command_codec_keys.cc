@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "queue/annotations.h"
 #include "queue/command_codec_io.h"
 
 namespace warren::queue::codec_internal {
@@ -16,7 +17,9 @@ constexpr uint8_t kHasNotBefore = 0x08;
 // kFailAtEnd. With kSettle, it is kSent.
 constexpr uint8_t kIsUndelivered = 0x10;
 constexpr uint8_t kHasCredit = 0x20;  // Together with the verdict kReturn or kFail.
-constexpr uint8_t kSettlementBits = 0x3f;
+// The annotations differ from those of the previous settlement.
+constexpr uint8_t kOtherAnnotations = 0x80;
+constexpr uint8_t kSettlementBits = 0xbf;
 
 static_assert(static_cast<uint8_t>(Verdict::kDeadLetter) == kVerdictBits);
 
@@ -56,11 +59,14 @@ void Fields(Writer& out, const Settle& settle) {
     uint8_t bits = BitsOf(settlement.verdict);
     if (settlement.consumer != before.consumer) bits |= kOtherConsumer;
     if (settlement.not_before != Time(0)) bits |= kHasNotBefore;
+    if (settlement.annotations != before.annotations) bits |= kOtherAnnotations;
     out.Byte(bits);
     if ((bits & kOtherConsumer) != 0) out.Name(settlement.consumer);
     PlaceAfter(out, before.keys.last, settlement.keys.first);
     RangeEnd(out, settlement.keys);
     if ((bits & kHasNotBefore) != 0) out.Place(settlement.not_before);
+    if ((bits & kOtherAnnotations) != 0)
+      out.Bytes(settlement.annotations.view(), kAnnotationBytesMax);
     before = settlement;
   }
 }
@@ -84,6 +90,11 @@ void Fields(Parser& in, Settle& settle) {
     if ((bits & kHasNotBefore) != 0) {
       in.Place(settlement.not_before);
       if (settlement.not_before == Time(0)) in.Fail("invalid time");
+    }
+    settlement.annotations = before.annotations;
+    if ((bits & kOtherAnnotations) != 0) {
+      settlement.annotations = in.Bytes(kAnnotationBytesMax);
+      if (settlement.annotations == before.annotations) in.Fail("annotations are repeated");
     }
     if (!in.ok()) return;
     before = settlement;

@@ -15,6 +15,7 @@ void Effects::Clear() {
   discarded.clear();
   departures = {};
   cancelled_delayed = 0;
+  not_annotated = 0;
   remove = RemoveResult::kNotAsked;
   deleted = 0;
   queue_expired = false;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/bytes.h"
 #include "queue/balance.h"
 #include "queue/types.h"
 
@@ -48,8 +49,9 @@ struct DeliveredRange {
   // False: the other messages are in the next slots of the same entry. True: each of them is in the
   // same slot of the next entry.
   bool one_per_entry = false;
-  uint32_t acquired = 0;  // Number of earlier deliveries.
-  uint32_t failed = 0;    // Number of failed deliveries: header x-delivery-count.
+  uint32_t acquired = 0;         // Number of earlier deliveries.
+  uint32_t failed = 0;           // Number of failed deliveries: header x-delivery-count.
+  base::Bytes annotations = {};  // If it has some, the range is one message.
   friend bool operator==(const DeliveredRange&, const DeliveredRange&) = default;
 };
 // Send the messages Effects::delivered[first_range ...] to this consumer, in this order.
@@ -131,6 +133,7 @@ struct DeadLetter {
   // The host must report the result with ConfirmDeadLetters. If false, the message is already
   // removed from the queue.
   bool confirm = false;
+  base::Bytes annotations = {};
   friend bool operator==(const DeadLetter&, const DeadLetter&) = default;
 };
 
@@ -169,6 +172,7 @@ struct Effects {
   std::vector<Discard> discarded;
   RemovalCounts departures;
   uint64_t cancelled_delayed = 0;
+  uint64_t not_annotated = 0;  // Messages whose new annotations were beyond a limit.
   RemoveResult remove = RemoveResult::kNotAsked;
   uint64_t deleted = 0;  // With kRemoved: the messages in any state.
   // The queue was unused for QueueConfig::expires; the catalog may delete it.

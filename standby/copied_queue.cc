@@ -36,7 +36,8 @@ void CopiedQueue::ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> vis
   queue::ListRequest request;
   request.messages_max = kPageMessages;
   for (std::vector<queue::MessageView> page; !(page = machine().ListMessages(request)).empty();) {
-    for (const queue::MessageView& view : page) visit({view.position, view.expires});
+    for (const queue::MessageView& view : page)
+      visit({view.position, view.expires, std::nullopt, machine().AnnotationsOf(view.key)});
     request.from = page.back().key + 1;
   }
   const std::optional<queue::Span> ttl = config().message_ttl;

@@ -15,6 +15,7 @@ struct KeptMessage {
   queue::Position position;
   std::optional<queue::Time> expires{};  // Unknown for a delayed message with its own TTL.
   std::optional<queue::Time> due{};      // Only if it was published with a delay.
+  base::Bytes annotations{};
 };
 // Returns the message for another queue, with the delay and the TTL that are left at `now`.
 queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, queue::Time now,

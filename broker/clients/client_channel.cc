@@ -375,15 +375,16 @@ std::optional<base::MonotonicTime> ClientChannel::CheckDeadlines(base::Monotonic
 // ---- Settling -----------------------------------------------------------------------------------
 
 Refusal ClientChannel::Settle(uint64_t tag, bool multiple, queue::Verdict verdict,
-                              Transaction* transaction) {
+                              Transaction* transaction, const Modification& modification) {
   const bool is_known =
       subscriber_.Take(amqp::DeliveryTag(tag), multiple, [&](const UnsettledRun& run) {
         acknowledge_time_.End(run.first_tag, run.first_tag + run.keys.size() - 1, platform_.now,
                               &platform_.latencies->acknowledge);
         if (transaction != nullptr) {
-          transaction->settlements.push_back({.run = run, .verdict = verdict});
+          transaction->settlements.push_back(
+              {.run = run, .verdict = verdict, .modification = modification});
         } else {
-          subscriber_.Settle(run, verdict);
+          subscriber_.Settle(run, verdict, modification);
         }
       });
   if (multiple && verdict != queue::Verdict::kSettle) subscriber_.SendSettlement();  // As a whole.

@@ -77,7 +77,8 @@ class ClientChannel : public Publisher::Listener,
   void Cancel(std::string_view tag, ResultFn<Changed> done);
   void Get(std::string queue, bool no_ack, ResultFn<Fetched> done);
   // Settles one message, or all up to `tag` (0: all). If `transaction` is not null, at its commit.
-  Refusal Settle(uint64_t tag, bool multiple, queue::Verdict verdict, Transaction* transaction);
+  Refusal Settle(uint64_t tag, bool multiple, queue::Verdict verdict, Transaction* transaction,
+                 const Modification& modification = {});
   // The verdict for a message that the client requeues with a nack.
   queue::Verdict NackVerdict() const;
   void Recover();  // Requeues all unacknowledged messages.

@@ -82,7 +82,7 @@ void Transactions::Commit(std::string_view name, ResultFn<Changed> done) {
 void Transactions::SendSettlements() {
   absl::btree_map<cluster::GroupId, QueuePointer> queues;
   for (const Transaction::Settlement& each : std::exchange(commit_->settlements, {})) {
-    subscriber_.Settle(each.run, each.verdict);
+    subscriber_.Settle(each.run, each.verdict, each.modification);
     const QueuePointer& queue = each.run.holder->handle->queue();
     queues.emplace(queue->group, queue);
   }

@@ -20,6 +20,7 @@ struct Transaction {
   struct Settlement {
     UnsettledRun run;
     queue::Verdict verdict = queue::Verdict::kSettle;
+    Modification modification = {};
   };
   std::vector<OutgoingMessage> messages;  // Those without a queue return to the client.
   std::vector<Settlement> settlements;

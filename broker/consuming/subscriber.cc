@@ -195,20 +195,23 @@ std::optional<base::MonotonicTime> Subscriber::NextDeadline() const {
 }
 
 // Combines consecutive settlements into one command.
-void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict) {
+void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict,
+                        const Modification& modification) {
   if (verdict != queue::Verdict::kSent && verdict != queue::Verdict::kUndelivered)
     (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
         run.keys.size();
   if (verdict == queue::Verdict::kSettle) run.holder->acknowledged += run.keys.size();
   NoLongerHeld(run);
-  if (settled_.holder == run.holder && settled_as_ == verdict &&
-      settled_.keys.last + 1 == run.keys.first) {
+  const bool is_alike = settled_as_ == verdict &&
+                        (settled_with_ ? *settled_with_ == modification : modification.empty());
+  if (settled_.holder == run.holder && is_alike && settled_.keys.last + 1 == run.keys.first) {
     settled_.keys.last = run.keys.last;
     return;
   }
   SendSettlement();
   settled_ = run;
   settled_as_ = verdict;
+  settled_with_ = modification.empty() ? nullptr : std::make_unique<Modification>(modification);
 }
 
 void Subscriber::DropDeadlines(const UnsettledRun& run) {
@@ -236,7 +239,8 @@ void Subscriber::SendSettlement() {
     holder->acknowledged_at = now;
     listener_->OnAcknowledged(*holder->handle->queue());
   }
-  const bool held_all = SettleInQueue(*holder, settled_as_, settled_.keys);
+  const bool held_all = SettleInQueue(*holder, settled_as_, settled_.keys,
+                                      settled_with_ ? *settled_with_ : Modification());
   if (!held_all) listener_->OnSettledTooLate(*holder->handle->queue());
 }
 
@@ -252,14 +256,17 @@ Consumer* Subscriber::FindConsumerForCredit(const Holder& holder, uint64_t messa
 
 // A message must not return before the credit that it frees. The queue would meanwhile drop it for
 // its length limit, or give it to a consumer of lower priority.
-bool Subscriber::SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys) {
+bool Subscriber::SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys,
+                               const Modification& modification) {
   using queue::Verdict;
   const bool returns = verdict == Verdict::kReturn || verdict == Verdict::kFail;
   Consumer* const consumer = returns ? FindConsumerForCredit(holder, keys.size()) : nullptr;
-  if (consumer == nullptr) return holder.handle->Settle(holder.number, verdict, keys);
-  verdict = verdict == Verdict::kFail ? Verdict::kFailWithCredit : Verdict::kReturnWithCredit;
-  const bool held_all = holder.handle->Settle(holder.number, verdict, keys);
-  if (held_all) consumer->NoteGranted(static_cast<uint32_t>(keys.size()));
+  if (consumer != nullptr)
+    verdict = verdict == Verdict::kFail ? Verdict::kFailWithCredit : Verdict::kReturnWithCredit;
+  const bool held_all = modification.empty()
+                            ? holder.handle->Settle(holder.number, verdict, keys)
+                            : holder.handle->Modify(holder.number, verdict, keys, modification);
+  if (held_all && consumer != nullptr) consumer->NoteGranted(static_cast<uint32_t>(keys.size()));
   return held_all;
 }
 

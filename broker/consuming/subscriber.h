@@ -106,7 +106,8 @@ class Subscriber {
   // Reverts Take() when a transaction is rolled back.
   void PutBack(const UnsettledRun& run) { unacked_.PutBack(run); }
   // Sends the settlement to the queue, immediately or in SendSettlement().
-  void Settle(const UnsettledRun& run, queue::Verdict verdict);
+  void Settle(const UnsettledRun& run, queue::Verdict verdict,
+              const Modification& modification = {});
   void SendSettlement();
   // Returns all messages to their queues, which deliver them again. `verdict` is kReturn or kFail.
   void Recover(queue::Verdict verdict);
@@ -129,7 +130,8 @@ class Subscriber {
  private:
   bool Remove(const Consumer& consumer);  // Returns false if it was removed before.
   // Like QueueHandle::Settle(). Requires: NoLongerHeld() was called.
-  bool SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys);
+  bool SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys,
+                     const Modification& modification = {});
   Consumer* FindConsumerForCredit(const Holder& holder, uint64_t messages) const;
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);
@@ -145,6 +147,7 @@ class Subscriber {
   // Settled by the client and not sent to the queue yet. Without a holder: none.
   UnsettledRun settled_;
   queue::Verdict settled_as_ = queue::Verdict::kSettle;
+  std::unique_ptr<Modification> settled_with_;  // Null: none.
 };
 
 }  // namespace warren::broker

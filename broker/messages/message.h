@@ -48,6 +48,7 @@ class Message {
   // Returns DATA_LOSS for an invalid message.
   static absl::StatusOr<Message> Parse(const base::Bytes& content);
 
+  const MessageHead& head() const { return head_; }
   std::string_view exchange() const { return head_.exchange; }
   std::string_view routing_key() const { return head_.routing_key; }
   // Returns the keys of BCC, which consumers must not see.

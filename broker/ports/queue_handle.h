@@ -25,6 +25,14 @@ struct StreamSelection;
 // Chosen by the publisher to identify a message; returned with its outcome.
 using PublishTicket = base::Ordinal<struct PublishTicketTag>;
 
+// What a consumer changes when it returns or rejects messages.
+struct Modification {
+  queue::Span delay = 0;         // Until they are delivered again.
+  base::Bytes annotations = {};  // See queue::Settlement.
+  bool empty() const { return delay == 0 && annotations.empty(); }
+  friend bool operator==(const Modification&, const Modification&) = default;
+};
+
 // Implemented by channels and other publishers. Called on the shard's thread, never during a call
 // into the handle.
 class QueuePublisher {
@@ -155,6 +163,11 @@ class QueueHandle {
   // some of them, or the queue is unreachable. Those messages are ignored.
   virtual bool Settle(replication::ConsumerNumber consumer, queue::Verdict verdict,
                       queue::KeyRange keys) = 0;
+  // Like Settle(). A stream never delivers a message again, so it ignores the modification.
+  virtual bool Modify(replication::ConsumerNumber consumer, queue::Verdict verdict,
+                      queue::KeyRange keys, const Modification& /*modification*/) {
+    return Settle(consumer, verdict, keys);
+  }
 };
 
 // The result of QueueHandles::CatchUp().

@@ -279,6 +279,19 @@ bool SessionHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queu
   return session_ != nullptr && session_->Settle(consumer, verdict, keys);
 }
 
+bool SessionHandle::Modify(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
+                           const Modification& modification) {
+  const queue::Time now(context_->shard->LogNow().value());
+  return session_ != nullptr &&
+         session_->Settle({.consumer = consumer,
+                           .verdict = verdict,
+                           .keys = keys,
+                           .not_before = modification.delay == 0
+                                             ? queue::Time()
+                                             : queue::After(now, modification.delay),
+                           .annotations = modification.annotations});
+}
+
 void SessionHandle::SendSettlements() {
   if (session_ != nullptr) session_->SendSettlements();
 }

@@ -58,6 +58,8 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
   void HandOver(replication::ConsumerNumber consumer) override;
   void Interrupt(replication::ConsumerNumber consumer) override;
   void Grant(replication::ConsumerNumber consumer, uint32_t credit) override;
+  bool Modify(replication::ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
+              const Modification& modification) override;
   void Drain(replication::ConsumerNumber consumer, uint32_t credit) override;
   void Get(QueueGetter* getter, bool auto_settle) override;
   void Forget(QueueGetter* getter) override;

@@ -146,6 +146,7 @@ class ShardBroker {
   // Events of this shard's groups. They are processed later.
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters);
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
+  void OnNotAnnotated(replication::GroupId group, uint64_t messages);
   uint64_t OnDiscarded(replication::GroupId group, queue::Departure why, uint64_t messages);
   bool MayReadDiscarded(replication::GroupId group, uint64_t bytes);
   void OnDiscardedContent(replication::GroupId group, queue::Departure why,

@@ -203,6 +203,14 @@ void ShardBroker::CountMessagesOfGone(const cluster::Queue& queue) {
   });
 }
 
+void ShardBroker::OnNotAnnotated(GroupId group, uint64_t messages) {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return;
+  shared_->logger.Warning(
+      "queue.annotations_dropped",
+      {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", messages}});
+}
+
 void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
   const auto queue = FindQueue(group);
   if (queue == nullptr) return;

@@ -68,6 +68,7 @@ void FindInEffects(const Effects& expected, const Effects& observed, Finder& fin
   finder.Values("effects: departures", expected.departures, observed.departures);
   finder.Numbers("effects: cancelled delayed", expected.cancelled_delayed,
                  observed.cancelled_delayed);
+  finder.Numbers("effects: not annotated", expected.not_annotated, observed.not_annotated);
   finder.Numbers("effects: remove", expected.remove, observed.remove);
   finder.Numbers("effects: deleted", expected.deleted, observed.deleted);
   finder.Numbers("effects: queue expired", expected.queue_expired, observed.queue_expired);

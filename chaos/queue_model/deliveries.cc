@@ -12,6 +12,7 @@ namespace {
 bool Extend(DeliveredRange& range, OrderKey key, const Message& message) {
   const bool same_counts = range.acquired == message.acquired && range.failed == message.failed;
   if (range.keys.last + 1 != key || !same_counts) return false;
+  if (!range.annotations.empty() || !message.annotations.empty()) return false;
   const uint64_t size = range.keys.size();
   const Position next_slot{.entry = range.first.entry,
                            .slot = range.first.slot + static_cast<uint32_t>(size)};
@@ -34,7 +35,8 @@ void Append(std::vector<DeliveredRange>& ranges, OrderKey key, const Message& me
   ranges.push_back({.keys = {.first = key, .last = key},
                     .first = message.position,
                     .acquired = message.acquired,
-                    .failed = message.failed});
+                    .failed = message.failed,
+                    .annotations = message.annotations});
 }
 
 }  // namespace

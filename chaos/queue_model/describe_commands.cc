@@ -95,6 +95,7 @@ std::string Say(const queue::Settle& command) {
     text += fmt::format("; c{} {} {}", one.consumer.value(),
                         kVerdicts[static_cast<size_t>(one.verdict)], Describe(one.keys));
     if (one.not_before > Time(0)) text += fmt::format(" not before {}", Describe(one.not_before));
+    if (!one.annotations.empty()) text += fmt::format(" annotations {}B", one.annotations.size());
   }
   return text;
 }

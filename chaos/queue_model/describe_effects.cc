@@ -77,9 +77,9 @@ std::string Describe(const queue::Delivery& delivery) {
                      delivery.first_range, delivery.again ? " again" : "");
 }
 std::string Describe(const queue::DeliveredRange& range) {
-  return fmt::format("{} at {}{} acquired {} failed {}", Describe(range.keys),
+  return fmt::format("{} at {}{} acquired {} failed {} annotations {}B", Describe(range.keys),
                      Describe(range.first), range.one_per_entry ? " one per entry" : "",
-                     range.acquired, range.failed);
+                     range.acquired, range.failed, range.annotations.size());
 }
 std::string Describe(const queue::GetResult& result) {
   return fmt::format("s{} #{} {} {} left", result.session.value(), result.number.value(),

@@ -154,7 +154,7 @@ queue::Command Driver::Draw(Act act) {
     case Act::kTick:
       return queue::Tick{};
     case Act::kUpgrade:
-      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(6)),
+      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(7)),
                             .era = queue::Era(index_.value() % 4)};
   }
   return queue::Tick{};

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "chaos/queue_model/driver.h"
+#include "queue/annotations.h"
 
 namespace warren::queue_model {
 
@@ -111,6 +112,12 @@ queue::Settlement Driver::DrawSettlement(SessionId session) {
                                .keys = DrawStaleKeys(),
                                .not_before = DrawNotBefore()};
   if (rng_.OneIn(2)) settlement.verdict = static_cast<queue::Verdict>(rng_.Below(8));
+  if (rng_.OneIn(6)) {
+    std::string encoded;
+    queue::AppendAnnotation({std::to_string(rng_.Below(3)), std::string(rng_.Below(2500), 'v')},
+                            &encoded);
+    settlement.annotations = base::Bytes::Copy(encoded);
+  }
   const auto& all = model_->consumers().all();
   const auto found = all.find({.session = session, .number = settlement.consumer});
   const uint64_t how = rng_.Below(10);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "queue/annotations.h"
+
 namespace warren::queue_model {
 
 OrderKey Messages::Add(const Message& message) {
@@ -81,6 +83,20 @@ void Messages::MakeDeadLetter(OrderKey key) {
 void Messages::Count(OrderKey key, uint32_t acquired, uint32_t failed) {
   all_.at(key).acquired += acquired;
   all_.at(key).failed += failed;
+}
+
+bool Messages::Annotate(OrderKey key, const base::Bytes& added) {
+  base::Bytes& own = all_.at(key).annotations;
+  const std::optional<std::string> merged = queue::MergeAnnotations(own.view(), added.view());
+  if (!merged) return false;
+  uint64_t bytes = merged->size() + queue::kBytesPerAnnotatedMessage;
+  for (const auto& [other, message] : all_) {
+    if (other != key && !message.annotations.empty())
+      bytes += message.annotations.size() + queue::kBytesPerAnnotatedMessage;
+  }
+  if (bytes > queue::kAnnotationBytesOfQueueMax) return false;
+  own = base::Bytes::Copy(*merged);
+  return true;
 }
 
 void Messages::Free(OrderKey key) {

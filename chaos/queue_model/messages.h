@@ -26,6 +26,7 @@ struct Message {
   Time accepted{};
   Time due{};           // Only for kRetrying.
   ConsumerId holder{};  // Only for kLeased.
+  base::Bytes annotations{};
 };
 
 // A delayed message has no order key yet.
@@ -49,6 +50,7 @@ class Messages {
   void MakeRetrying(OrderKey key, Time due);
   void MakeDeadLetter(OrderKey key);
   void Count(OrderKey key, uint32_t acquired, uint32_t failed);
+  bool Annotate(OrderKey key, const base::Bytes& added);  // Returns false beyond a limit.
   void Free(OrderKey key);
   bool FreeDelayed(DelayKey key);  // Returns false if there is no such message.
   void FreeAll();

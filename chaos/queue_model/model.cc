@@ -35,7 +35,7 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
 }
 
 void Model::Upgrade(uint32_t version) {
-  if (version <= version_ || version > 4) return;
+  if (version <= version_ || version > 5) return;
   if (std::exchange(version_, version) >= 3 || version < 3) return;
   balance_ = {};
   balance_.since = now_;
@@ -309,7 +309,8 @@ void Model::Tell(const Letter& letter, bool confirm) {
                                     .reason = letter.reason,
                                     .acquired = message.acquired,
                                     .failed = message.failed,
-                                    .confirm = confirm});
+                                    .confirm = confirm,
+                                    .annotations = message.annotations});
 }
 
 void Model::HandOutDeadLetters() {

@@ -254,6 +254,12 @@ void Model::Do(const queue::Settle& command) {
     for (const auto& [key, since] : consumer->leases) {
       if (Includes({settlement.keys}, key)) keys.push_back(key);
     }
+    bool has_room = true;
+    for (const OrderKey key :
+         version_ < 5 || settlement.annotations.empty() ? std::vector<OrderKey>() : keys) {
+      has_room = has_room && messages_.Annotate(key, settlement.annotations);
+      if (!has_room) ++effects_->not_annotated;
+    }
     for (const OrderKey key : keys) {
       consumer->leases.erase(key);
       Pronounce(settlement, *consumer, key);

@@ -6,7 +6,7 @@ warren_library(
     inventory.cc queue_filler.cc recorder.cc replay.cc restore.cc restored_definitions.cc retention.cc s3_store.cc
     standby_copy.cc step_batcher.cc stream_sharer.cc verify.cc
   DEPS
-    warren::backup_admin_proto warren::base warren::broker_stream_machine warren::catalog warren::net_http_client
+    warren::backup_admin_proto warren::base warren::broker_message warren::broker_stream_machine warren::catalog warren::net_http_client
     warren::parameters warren::standby OpenSSL::Crypto absl::btree absl::cleanup absl::status absl::statusor
     absl::str_format absl::strings absl::time)
 

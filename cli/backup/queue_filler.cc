@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/status_macros.h"
+#include "broker/messages/annotations.h"
 #include "broker/streams/formats.h"
 #include "cli/backup/recorder.h"
 #include "queue/command_codec.h"
@@ -150,8 +151,8 @@ class Appender final : public QueueFiller {
         return absl::DataLossError("an entry of the backup lacks a message");
       const queue::NewMessage published = standby::ToPublishAgain(
           publish->messages[slot], wanted, queue::Time(now), to_.ttl_extension_us);
-      admin::v1::AppendedMessages::Message& message =
-          NewMessage(next_, opened.Content(slot).view());
+      admin::v1::AppendedMessages::Message& message = NewMessage(
+          next_, broker::WithAnnotations(opened.Content(slot), wanted.annotations).view());
       if (published.priority) message.set_priority(*published.priority);
       message.set_size(published.size);
       message.set_persistent(published.persistent);

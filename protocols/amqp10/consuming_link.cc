@@ -188,24 +188,6 @@ void ConsumingLink::ContinueEcho(const Consumer* consumer) {
 
 // ---- Outcomes
 
-std::optional<queue::Verdict> ConsumingLink::VerdictOf(const Value& outcome, bool is_settled) {
-  const Code code = CodeOf(outcome);
-  if (code == Code::kAccepted) return queue::Verdict::kSettle;
-  if (code == Code::kRejected) return queue::Verdict::kDeadLetter;
-  if (code != Code::kModified)
-    return code == Code::kReleased || is_settled ? std::optional(queue::Verdict::kReturn)
-                                                 : std::nullopt;
-  Fields fields(outcome);
-  const bool has_failed = fields.Flag();
-  const bool is_undeliverable = fields.Flag();
-  if (!fields.Any().elements().AtEnd() && !std::exchange(has_reported_annotations_, true))
-    session().Report(
-        {Condition::kNotImplemented, "the annotations of the outcome modified are not stored"});
-  return is_undeliverable ? queue::Verdict::kDeadLetter
-         : has_failed     ? queue::Verdict::kFail
-                          : queue::Verdict::kReturn;
-}
-
 uint64_t ConsumingLink::OnDisposition(DeliveryRange range, const Disposition& disposition) {
   const auto begin = unsettled_.lower_bound(range.first);
   if (begin == unsettled_.end() || begin->first > range.last) return 0;
@@ -213,8 +195,11 @@ uint64_t ConsumingLink::OnDisposition(DeliveryRange range, const Disposition& di
   Fields fields(disposition.state);
   fields.Any();
   const Value outcome = is_transactional ? fields.Any() : disposition.state;
-  const std::optional<queue::Verdict> verdict = VerdictOf(outcome, disposition.is_settled);
-  if (!verdict) return range.last - range.first + 1;  // It has no effect.
+  const Outcome decided =
+      Outcome::Read(outcome, disposition.is_settled, session().platform().wall_now);
+  if (decided.error) Fail(*decided.error);  // The messages return with the link.
+  if (decided.error) return 0;
+  if (!decided.verdict) return range.last - range.first + 1;
   const std::string transaction = is_transactional ? TransactionIdIn(disposition.state) : "";
   const uint32_t late_before = session().late_settlements();
   const bool was_taken_back = begin->first < timed_out_end_ || !is_attached();
@@ -225,10 +210,10 @@ uint64_t ConsumingLink::OnDisposition(DeliveryRange range, const Disposition& di
     const auto [id, tag] = *end++;
     if (is_transactional) {
       session().local_transactions().Retire(transaction, {handle(), id, tag, CodeOf(outcome)},
-                                            *verdict, disposition.is_settled);
+                                            decided, disposition.is_settled);
       continue;
     }
-    session().Settle(tag, /*multiple=*/false, *verdict, nullptr);
+    session().Settle(tag, /*multiple=*/false, *decided.verdict, nullptr, decided.modification);
     const bool continues = end != unsettled_.end() && end->first == id + 1 && id < range.last;
     if (disposition.is_settled || continues) continue;
     ConfirmSettlement({std::exchange(run_first, end == unsettled_.end() ? 0 : end->first), id},

@@ -46,7 +46,6 @@ class ConsumingLink final : public SendingLink {
   void ContinueEcho(const Consumer* consumer);
   void ReturnReady(size_t keep);
   void Resume();
-  std::optional<queue::Verdict> VerdictOf(const Value& outcome, bool is_settled);
   void ConfirmSettlement(DeliveryRange range, Code outcome, uint32_t late_before);
 
   Consumer::Options options_;
@@ -62,7 +61,6 @@ class ConsumingLink final : public SendingLink {
   std::optional<bool> told_active_;
   bool has_had_flow_ = false;
   bool has_timed_out_ = false;  // There is no consumer until the client has settled all messages.
-  bool has_reported_annotations_ = false;
 };
 
 }  // namespace warren::broker::amqp10_protocol

@@ -11,6 +11,7 @@
 #include "broker/clients/converters.h"
 #include "broker/publishing/message_router.h"
 #include "formats/amqp10/conversion/names.h"
+#include "protocols/amqp10/outcome.h"
 #include "protocols/refused_messages.h"
 
 namespace warren::broker::amqp10_protocol {
@@ -98,13 +99,6 @@ std::optional<Error> CheckConversion(const Sections& sections, const amqp10::Pro
   if (is_valid) return std::nullopt;
   return Error{Condition::kInvalidField,
                "the annotation x-cc must be a list of strings that fits into a frame"};
-}
-
-// Returns the milliseconds from now until the timestamp; nullopt if it is not set.
-std::optional<uint64_t> TimeUntil(const Value& timestamp, int64_t now_ms) {
-  const int64_t at = timestamp.AsTimestamp().value_or(timestamp.AsSigned().value_or(0));
-  return at <= 0 ? std::nullopt
-                 : std::optional(static_cast<uint64_t>(std::max(at, now_ms) - now_ms));
 }
 
 // absolute-expiry-time depends on the client's clock, so ttl has precedence.
@@ -236,7 +230,6 @@ std::optional<Error> PublishingLink::FindRoute(const amqp10::Properties& propert
 }
 
 bool PublishingLink::Publish(const Delivery& delivery) {
-  constexpr uint64_t kDelayMillisecondsMax = UINT32_MAX;  // As for x-delay.
   const auto reject = [&](Error error) {
     RecordRefused(session().connection(), 1, error.ForLog().text);
     Reject(delivery, std::move(error));
@@ -257,7 +250,7 @@ bool PublishingLink::Publish(const Delivery& delivery) {
   if (std::optional<Error> error = has_own_route ? FindRoute(properties, &own_route) : std::nullopt)
     return reject(*std::move(error));
 
-  const Value due = sections.message_annotations.Find("x-opt-delivery-time").value_or(Value());
+  const Value due = sections.message_annotations.Find(kDeliveryTimeAnnotation).value_or(Value());
   const bool has_times = !due.is_null() || !properties.absolute_expiry_time.is_null() ||
                          !amqp10::Header::Of(sections.header).ttl.is_null();
   const int64_t now_ms = has_times ? absl::ToUnixMillis(session().platform().wall_now()) : 0;

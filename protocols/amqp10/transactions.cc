@@ -53,7 +53,7 @@ void LocalTransactions::DoomDeliveriesOf(uint32_t handle) {
 }
 
 void LocalTransactions::Retire(const std::string& id, const Retired& delivery,
-                               queue::Verdict verdict, bool is_settled) {
+                               const Outcome& outcome, bool is_settled) {
   const auto found = open_.find(id);
   if (found == open_.end()) {
     session_.connection().DoomTransaction(id);
@@ -61,10 +61,12 @@ void LocalTransactions::Retire(const std::string& id, const Retired& delivery,
   }
   if (!is_settled) unsettled_.insert(delivery.delivery_id);
   Transaction* const transaction = session_.transactions().Find(id);
-  session_.Settle(delivery.tag, /*multiple=*/false, verdict, transaction);
+  session_.Settle(delivery.tag, /*multiple=*/false, *outcome.verdict, transaction,
+                  outcome.modification);
   found->second.retired.push_back(delivery);
   if (const Refusal refusal = session_.transactions().Charge(
-          transaction, sizeof(Retired) + sizeof(Transaction::Settlement)))
+          transaction, sizeof(Retired) + sizeof(Transaction::Settlement) +
+                           outcome.modification.annotations.size()))
     session_.Fail(Error::Of(*refusal));
 }
 

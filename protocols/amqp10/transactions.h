@@ -10,6 +10,7 @@
 
 #include "base/callback.h"
 #include "protocols/amqp10/frames.h"
+#include "protocols/amqp10/outcome.h"
 #include "queue/command.h"
 
 namespace warren::broker::amqp10_protocol {
@@ -39,7 +40,7 @@ class LocalTransactions {
   // A message of the transaction has begun. It is doomed unless OnArrived() follows.
   void Expect(const std::string& id);
   void OnArrived(const std::string& id);
-  void Retire(const std::string& id, const Retired& delivery, queue::Verdict verdict,
+  void Retire(const std::string& id, const Retired& delivery, const Outcome& outcome,
               bool is_settled);
   // Returns how many of the deliveries are retired and were not settled before.
   uint64_t OnDisposition(DeliveryRange range, bool is_settled);

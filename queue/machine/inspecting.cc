@@ -254,7 +254,8 @@ size_t QueueState::MemoryBytes() const {
   return sizeof(*this) + messages_.MemoryBytes() + ready_.MemoryBytes() + tries_.MemoryBytes() +
          consumers_.MemoryBytes() + sessions_.MemoryBytes() + retrying_.MemoryBytes() +
          dead_letters_.MemoryBytes() + delayed_messages_->MemoryBytes() + delayed_.MemoryBytes() +
-         producers_.MemoryBytes() + deduplication_.MemoryBytes() + eras_.HeapBytes();
+         producers_.MemoryBytes() + deduplication_.MemoryBytes() + eras_.HeapBytes() +
+         annotations_.bytes();
 }
 
 void QueueState::CheckInvariants() const {

@@ -13,6 +13,7 @@ namespace {
 static_assert(kQueueImageVersion == Machine::kVersionMax);
 static_assert(kImageVersionWithBalance == Machine::kBalanceVersion);
 static_assert(kImageVersionWithEras == Machine::kErasVersion);
+static_assert(kImageVersionWithAnnotations == Machine::kAnnotationsVersion);
 
 // A 64-bit hash that processes eight bytes at a time.
 uint64_t Hash(std::string_view bytes) {
@@ -140,6 +141,7 @@ std::vector<DelayedView> Machine::ListDelayed(DelayKey from, size_t messages_max
   return state_->ListDelayed(from, messages_max);
 }
 
+base::Bytes Machine::AnnotationsOf(OrderKey key) const { return state_->annotations().Of(key); }
 size_t Machine::MemoryBytes() const { return state_->MemoryBytes(); }
 void Machine::CheckInvariants() const { state_->CheckInvariants(); }
 

@@ -49,10 +49,11 @@ class Machine {
  public:
   // The newest behaviour version that this program supports. A machine starts with version 1 and
   // changes with Upgrade commands, up to this version. Version 2 differs in the expiry of the queue
-  // and in low priorities. Version 3 has a balance, and version 4 has eras.
-  static constexpr uint32_t kVersionMax = 4;
+  // and in low priorities. Version 3 has a balance, version 4 has eras, and version 5 annotations.
+  static constexpr uint32_t kVersionMax = 5;
   static constexpr uint32_t kBalanceVersion = 3;
   static constexpr uint32_t kErasVersion = 4;
+  static constexpr uint32_t kAnnotationsVersion = 5;
 
   // Requires: config.Validate().ok().
   explicit Machine(const QueueConfig& config, PlantedBug planted_bug = PlantedBug::kNone);
@@ -125,6 +126,7 @@ class Machine {
   std::vector<MessageView> ListMessages(const ListRequest& request) const;
   // `place` 0 is the message that would be delivered next.
   std::optional<MessageView> Peek(uint64_t place) const;
+  base::Bytes AnnotationsOf(OrderKey key) const;  // Empty if the message has none.
   std::vector<DelayedView> ListDelayed(DelayKey from, size_t messages_max) const;
 
   size_t MemoryBytes() const;

@@ -30,7 +30,8 @@ DeliveredRange Tail(const DeliveredRange& range) {
 // True if `to` continues `from`.
 bool Continues(const DeliveredRange& from, const DeliveredRange& to, bool one_per_entry) {
   return from.keys.last + 1 == to.keys.first && from.acquired == to.acquired &&
-         from.failed == to.failed && Next(from.first, one_per_entry, from.keys.size()) == to.first;
+         from.failed == to.failed && from.annotations.empty() && to.annotations.empty() &&
+         Next(from.first, one_per_entry, from.keys.size()) == to.first;
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ void QueueState::On(const Purge& command) {
     const MessageTable::Totals totals = messages_.TotalsOf(level.keys);
     tallies_.persistent -= {totals.persistent, totals.persistent_bytes};
     tries_.Forget(level.keys);
+    annotations_.Forget(level.keys);
     messages_.Release(level.keys);
   }
   ready_.Clear();

@@ -20,6 +20,7 @@
 #include "queue/machine/lazy_value.h"
 #include "queue/machine/producer_table.h"
 #include "queue/machine/sessions.h"
+#include "queue/messages/annotation_table.h"
 #include "queue/messages/delivery_counts.h"
 #include "queue/messages/message_table.h"
 #include "queue/messages/ready_set.h"
@@ -52,15 +53,17 @@ struct QueueImage {
   RetrySchedule delayed;
   ProducerTable producers;
   DeduplicationCache deduplication;
-  Balance balance;  // Only encoded from kImageVersionWithBalance on.
-  Eras eras;        // Only encoded from kImageVersionWithEras on.
+  Balance balance;              // Only encoded from kImageVersionWithBalance on.
+  Eras eras;                    // Only encoded from kImageVersionWithEras on.
+  AnnotationTable annotations;  // Only encoded from kImageVersionWithAnnotations on.
 };
 
 // An image begins with the version of its machine, so that a program without those rules refuses
 // it.
-inline constexpr uint8_t kQueueImageVersion = 4;
+inline constexpr uint8_t kQueueImageVersion = 5;
 inline constexpr uint8_t kImageVersionWithBalance = 3;
 inline constexpr uint8_t kImageVersionWithEras = 4;
+inline constexpr uint8_t kImageVersionWithAnnotations = 5;
 
 // Flags of a consumer in the encoded form.
 namespace image_flags {

@@ -313,6 +313,7 @@ absl::Status CheckStates(const QueueImage& image) {
     if (keys.Insert(letter.key.value()) == 0) return DamagedImage("a dead letter is in two states");
   }
   if (!image.messages.Holds(keys)) return DamagedImage("the messages do not match their states");
+  if (!image.annotations.AreAllIn(keys)) return DamagedImage("an annotation has no message");
   base::IntervalSet delayed;
   for (const auto& [key, due] : image.delayed.by_key()) delayed.Insert(key.value());
   if (!image.delayed_messages->Holds(delayed))
@@ -343,6 +344,9 @@ absl::StatusOr<QueueImage> ReadImage(base::Reader& reader, PlantedBug planted_bu
   if (image.version >= kImageVersionWithBalance) WARREN_RETURN_IF_ERROR(ReadBalance(reader, image));
   if (image.version >= kImageVersionWithEras) {
     WARREN_ASSIGN_OR_RETURN(image.eras, Eras::Read(reader, image.messages.next()));
+  }
+  if (image.version >= kImageVersionWithAnnotations) {
+    WARREN_ASSIGN_OR_RETURN(image.annotations, AnnotationTable::Read(reader));
   }
   if (!reader.AtEnd()) return DamagedImage("truncated, or followed by other bytes");
   WARREN_RETURN_IF_ERROR(CheckStates(image));

@@ -160,6 +160,7 @@ std::string EncodeQueueImage(const QueueImage& image) {
     Balance::ForEachNumber(image.balance, [&](uint64_t each) { base::PutVarint64(&out, each); });
   }
   if (image.version >= kImageVersionWithEras) image.eras.AppendTo(&out);
+  if (image.version >= kImageVersionWithAnnotations) image.annotations.AppendTo(&out);
   base::PutFixed32(&out, base::Crc32c(out));
   return out;
 }

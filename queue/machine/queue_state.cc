@@ -146,12 +146,14 @@ DeadLetter QueueState::MakeDeadLetter(OrderKey key, DeathReason reason, bool con
           .reason = reason,
           .acquired = tries.acquired,
           .failed = tries.failed,
-          .confirm = confirm};
+          .confirm = confirm,
+          .annotations = annotations_.Of(key)};
 }
 
 void QueueState::Free(KeyRange keys) {
   tallies_.persistent -= {messages_.PersistentIn(keys), messages_.PersistentBytesIn(keys)};
   tries_.Forget(keys);
+  if (!annotations_.empty()) annotations_.Forget(keys);
   messages_.Release(keys);
 }
 

@@ -20,6 +20,7 @@
 #include "queue/machine/producer_table.h"
 #include "queue/machine/queue_image.h"
 #include "queue/machine/sessions.h"
+#include "queue/messages/annotation_table.h"
 #include "queue/messages/delivery_counts.h"
 #include "queue/messages/message_table.h"
 #include "queue/messages/message_totals.h"
@@ -65,6 +66,7 @@ class QueueState {
   uint32_t version() const { return version_; }
   const Balance& balance() const { return balance_; }
   const Eras& eras() const { return eras_; }
+  const AnnotationTable& annotations() const { return annotations_; }
 
   // inspecting.cc
   Counts GetCounts() const;
@@ -173,6 +175,7 @@ class QueueState {
   // settling.cc
   static ReturnKind KindFor(const Consumer& consumer, ReturnKind how);
   void Settled(const Settlement& settlement, Consumer& consumer);
+  void Annotate(const std::vector<KeyRange>& ranges, const base::Bytes& annotations);
   void Return(KeyRange keys, ReturnKind how, Time not_before);
   void ReturnPiece(KeyRange keys, const DeliveryCounts& tries, ReturnKind how, Time not_before);
   void ReturnAll(Consumer& consumer, ReturnKind how);
@@ -205,6 +208,7 @@ class QueueState {
   Eras eras_;
   ReadySet ready_;
   DeliveryCountMap tries_;
+  AnnotationTable annotations_;
   Consumers consumers_;
   Sessions sessions_;
   RetrySchedule retrying_;

@@ -87,12 +87,17 @@ void QueueState::Send(KeyRange keys, uint32_t delivery) {
     uint64_t left = piece.keys.size();
     while (left > 0) {
       const OrderKey first = piece.keys.last - (left - 1);
-      const PositionRun run = messages_.RunAt(first, left);
-      outbox_.Add(delivery, {.keys = {first, first + (run.count - 1)},
-                             .first = run.first,
-                             .one_per_entry = run.one_per_entry,
-                             .acquired = piece.tries.acquired,
-                             .failed = piece.tries.failed});
+      const std::optional<OrderKey> annotated =
+          annotations_.empty() ? std::nullopt : annotations_.FirstIn({first, piece.keys.last});
+      const PositionRun run =
+          messages_.RunAt(first, annotated ? std::max<uint64_t>(*annotated - first, 1) : left);
+      outbox_.Add(delivery,
+                  {.keys = {first, first + (run.count - 1)},
+                   .first = run.first,
+                   .one_per_entry = run.one_per_entry,
+                   .acquired = piece.tries.acquired,
+                   .failed = piece.tries.failed,
+                   .annotations = annotated == first ? annotations_.Of(first) : base::Bytes()});
       left -= run.count;
     }
     if (piece.keys.last == keys.last) return;

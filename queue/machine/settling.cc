@@ -1,6 +1,7 @@
 // Handles acknowledged, rejected and returned messages.
 #include <algorithm>
 
+#include "queue/machine/machine.h"
 #include "queue/machine/queue_state.h"
 
 namespace warren::queue {
@@ -23,6 +24,8 @@ QueueState::ReturnKind QueueState::KindFor(const Consumer& consumer, ReturnKind 
 void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
   scratch_ranges_.clear();
   consumer.leases.Take(settlement.keys, scratch_ranges_);
+  if (!settlement.annotations.empty() && version_ >= Machine::kAnnotationsVersion)
+    Annotate(scratch_ranges_, settlement.annotations);
   const bool has_credit = settlement.verdict == Verdict::kReturnWithCredit ||
                           settlement.verdict == Verdict::kFailWithCredit;
   for (const KeyRange& keys : scratch_ranges_) {
@@ -65,6 +68,17 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
   }
   consumers_.Update(consumer, config_);
   RemoveIfDone(consumer);
+}
+
+// Stops at the first message that is beyond a limit, which bounds the work.
+void QueueState::Annotate(const std::vector<KeyRange>& ranges, const base::Bytes& annotations) {
+  bool has_room = true;
+  for (const KeyRange& keys : ranges) {
+    OrderKey key = keys.first;
+    while (has_room && key <= keys.last && annotations_.Add(key, annotations)) key = key + 1;
+    has_room = key > keys.last;
+    effects_->not_annotated += keys.last + 1 - key;
+  }
 }
 
 // A cancelled consumer exists only as long as it holds messages.

@@ -36,6 +36,7 @@ QueueImage QueueState::TakeImage() const {
   image.deduplication = deduplication_;
   image.balance = balance_;
   image.eras = eras_;
+  image.annotations = annotations_;
   if (Planted<PlantedBug::kSnapshotForgetsAcks>()) {
     const uint64_t forgotten =
         std::min(balance_.in[Arrival::kPublished], balance_.out[Departure::kAcknowledged]);
@@ -64,6 +65,7 @@ void QueueState::SetState(QueueImage image) {
   deduplication_ = std::move(image.deduplication);
   balance_ = image.balance;
   eras_ = std::move(image.eras);
+  annotations_ = std::move(image.annotations);
   outbox_ = Outbox();
   drained_.clear();
 

@@ -152,11 +152,14 @@ const Effects& MachineFixture::Drain(ConsumerId consumer, uint32_t credit) {
 }
 
 const Effects& MachineFixture::SettleAs(ConsumerId consumer, Verdict verdict, const Keys& keys,
-                                        Time not_before) {
+                                        Time not_before, const base::Bytes& annotations) {
   queue::Settle settle{.stamp = Next(consumer.session), .settlements = {}};
   for (const KeyRange& range : ToRanges(keys)) {
-    settle.settlements.push_back(
-        {.consumer = consumer.number, .verdict = verdict, .keys = range, .not_before = not_before});
+    settle.settlements.push_back({.consumer = consumer.number,
+                                  .verdict = verdict,
+                                  .keys = range,
+                                  .not_before = not_before,
+                                  .annotations = annotations});
   }
   // Update the leases first: a returned message may be delivered to the same consumer in the same
   // Apply().

@@ -98,6 +98,8 @@ class MachineFixture {
   const Effects& Fail(ConsumerId consumer, const Keys& keys, Time not_before = Time());
   const Effects& Reject(ConsumerId consumer, const Keys& keys);  // Dead-letters them.
   const Effects& ReturnUndelivered(ConsumerId consumer, const Keys& keys);
+  const Effects& SettleAs(ConsumerId consumer, Verdict verdict, const Keys& keys, Time not_before,
+                          const base::Bytes& annotations = {});
 
   // Returns the key of the message, if any.
   std::optional<uint64_t> Get(SessionId session, bool auto_settle = false);
@@ -146,7 +148,6 @@ class MachineFixture {
     SessionNumber last;
   };
 
-  const Effects& SettleAs(ConsumerId consumer, Verdict verdict, const Keys& keys, Time not_before);
   Machine Restored() const;
   void ProcessEffects();
   void CheckRecords() const;

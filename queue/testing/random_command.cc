@@ -152,6 +152,7 @@ Settle AnySettle(base::Rng& rng) {
     settlement.verdict = AnyChoice(rng, Verdict::kSent);
     settlement.keys = AnyRange(rng);
     settlement.not_before = rng.OneIn(3) ? AnyOrdinal<Time>(rng) : Time();
+    if (rng.OneIn(4)) settlement.annotations = base::Bytes::Copy(std::string(rng.Below(3), 'a'));
     settle.settlements.push_back(settlement);
   }
   return settle;

@@ -28,7 +28,7 @@ inline constexpr uint32_t kProtocolBalances = 11;
 inline constexpr uint32_t kProtocolEras = 12;
 // A command of a session can wait for a shared round.
 inline constexpr uint32_t kProtocolSharedRounds = 13;
-// A stored message can have an envelope, for AMQP 1.0.
+// A stored message can have an envelope, for AMQP 1.0. Consumers can annotate messages.
 inline constexpr uint32_t kProtocolEnvelopes = 14;
 
 }  // namespace warren::replication

@@ -14,6 +14,7 @@
 
 #include "replication/protocol/state_machine.h"
 #include "replication/session/queue_entry.h"
+#include "replication/session/queue_events.h"
 
 namespace warren::replication {
 
@@ -31,7 +32,9 @@ namespace warren::replication {
 // limit the number of wanted entries. Thread safety: owned by the group's shard.
 class ContentReader {
  public:
-  ContentReader(GroupHandle* group, size_t bytes_max) : group_(group), bytes_max_(bytes_max) {}
+  // Without `events`, contents lack their annotations.
+  ContentReader(GroupHandle* group, size_t bytes_max, const QueueEvents* events = nullptr)
+      : group_(group), bytes_max_(bytes_max), events_(events) {}
 
   struct Found {
     const QueueEntry* entry = nullptr;  // Valid until the next call of any function.
@@ -39,6 +42,11 @@ class ContentReader {
   };
   // If the entry is neither available nor gone, it is read by the next SendReads().
   Found Find(raft::Index index);
+  base::Bytes ContentOf(const QueueEntry& entry, uint32_t slot,
+                        const base::Bytes& annotations) const {
+    if (annotations.empty() || events_ == nullptr) return entry.Content(slot);
+    return events_->Annotate(entry.Content(slot), annotations);
+  }
   bool Has(raft::Index index) const { return here_.contains(index); }
   void Put(raft::Index index, const base::Bytes& payload);
 
@@ -68,6 +76,7 @@ class ContentReader {
 
   GroupHandle* const group_;
   const size_t bytes_max_;
+  const QueueEvents* const events_;
   absl::btree_map<raft::Index, Here> here_;
   absl::btree_map<uint64_t, raft::Index> by_use_;  // Ordered by last use, the oldest first.
   size_t bytes_ = 0;

@@ -41,6 +41,12 @@ class QueueEvents {
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}
+  // Returns the content for readers of a message to which consumers have added annotations.
+  virtual base::Bytes Annotate(base::Bytes content, const base::Bytes& /*annotations*/) const {
+    return content;
+  }
+  // New annotations of these messages were beyond a limit of queue/annotations.h.
+  virtual void OnNotAnnotated(GroupId /*group*/, uint64_t /*messages*/) {}
   // The queue has discarded messages; see queue::Discard. Returns for how many of them the
   // application wants OnDiscardedContent(). It may get fewer.
   virtual uint64_t OnDiscarded(GroupId, queue::Departure /*why*/, uint64_t /*messages*/) {

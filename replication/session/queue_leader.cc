@@ -29,6 +29,13 @@ bool HasLowPriority(const queue::Publish& publish) {
   });
 }
 
+bool HasAnnotations(const queue::Command& command) {
+  const auto* const settle = std::get_if<queue::Settle>(&command);
+  return settle != nullptr && std::ranges::any_of(settle->settlements, [](const auto& each) {
+           return !each.annotations.empty();
+         });
+}
+
 uint32_t MachineVersionFor(uint32_t protocol) {
   if (protocol >= kProtocolEras) return queue::Machine::kErasVersion;
   if (protocol >= kProtocolBalances) return queue::Machine::kBalanceVersion;
@@ -43,7 +50,7 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
       group_(group),
       sinks_(sinks),
       machine_(machine),
-      reader_(group, config.read_cache_bytes_max) {
+      reader_(group, config.read_cache_bytes_max, sinks.events) {
   if (!machine->ListSessions().empty()) {
     unclaimed_at_ = After(group->Clock(), config.unclaimed_timeout);
   }
@@ -161,6 +168,8 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
   if (is_publish && !machine_->config().max_priority &&
       HasLowPriority(std::get<queue::Publish>(parsed)))
     UpgradeFirst();
+  // Its sender knows that all nodes support that version.
+  if (HasAnnotations(parsed)) UpgradeFirst(queue::Machine::kAnnotationsVersion);
   batch_.push_back({.payload = std::move(command.payload), .origin = part});
 }
 
@@ -193,8 +202,9 @@ void QueueLeader::Housekeep(const queue::Command& command, Origin origin) {
 // A queue is upgraded only when it writes an entry anyway; to version 2 only if those rules make a
 // difference for it. A queue with eras needs this leader's era even while the node does not know
 // the protocol version yet.
-void QueueLeader::UpgradeFirst() {
-  const uint32_t version = std::max(MachineVersionFor(group_->protocol()), machine_->version());
+void QueueLeader::UpgradeFirst(uint32_t version_min) {
+  const uint32_t version =
+      std::max({MachineVersionFor(group_->protocol()), machine_->version(), version_min});
   const queue::Era era(version >= queue::Machine::kErasVersion ? group_->nonce() : 0);
   const bool is_current = machine_->version() == version && machine_->eras().current() == era;
   if (is_current || upgraded_to_ >= version) return;

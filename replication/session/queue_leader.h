@@ -117,6 +117,7 @@ class QueueLeader {
   struct Peek {
     Asker asker;
     queue::MessageView message;
+    base::Bytes annotations;
   };
   struct PendingFates {
     raft::LogTime due;
@@ -129,7 +130,7 @@ class QueueLeader {
   void LetNumbered(NodeId from, SessionCommand&& command, const queue::Command& parsed);
   void Refuse(NodeId to, const SessionCommand& command, SessionRefusal why, SessionNumber number);
   void NotifyEnd(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch, SessionEnd fate);
-  void UpgradeFirst();
+  void UpgradeFirst(uint32_t version_min = 0);
   void ProposeBatch();
   void OnProposed(raft::EntryId first, size_t from, size_t to);
   void OnRefused(raft::Outcome why, size_t from);

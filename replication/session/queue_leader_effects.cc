@@ -211,6 +211,8 @@ void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
 void QueueLeader::ReportUse(const queue::Command& command, const queue::Effects& effects) {
   if (sinks_.events == nullptr) return;
   if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
+  if (effects.not_annotated > 0)
+    sinks_.events->OnNotAnnotated(group_->group(), effects.not_annotated);
   if (effects.departures.delivery_limit > 0) {
     sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
   }
@@ -304,7 +306,9 @@ void QueueLeader::PumpDeadLetters() {
     const queue::DeadLetter& letter = dead_letters_.letters().front();
     const ContentReader::Found found = reader_.Find(raft::Index(letter.position.entry.value()));
     if (found.entry != nullptr && letter.position.slot < found.entry->slots()) {
-      ready.push_back({.letter = letter, .content = found.entry->Content(letter.position.slot)});
+      ready.push_back(
+          {.letter = letter,
+           .content = reader_.ContentOf(*found.entry, letter.position.slot, letter.annotations)});
     } else if (found.entry == nullptr && !found.gone) {
       dead_letters_.set_requested(std::max<size_t>(dead_letters_.requested(), 1));
       break;

@@ -149,7 +149,9 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
     Answer(asker, std::move(reply));
   } else if (const auto* peek = std::get_if<PeekMessage>(&request.what)) {
     if (std::optional<queue::MessageView> message = MessageAtPlace(*machine_, peek->place)) {
-      peeks_.PushBack({.asker = asker, .message = *message});
+      peeks_.PushBack({.asker = asker,
+                       .message = *message,
+                       .annotations = machine_->AnnotationsOf(message->key)});
       PumpPeeks();
       return;
     }
@@ -207,8 +209,9 @@ void QueueLeader::PumpPeeks() {
     const ContentReader::Found found = reader_.Find(raft::Index(position.entry.value()));
     Reply reply;
     if (found.entry != nullptr && position.slot < found.entry->slots()) {
-      reply.answer =
-          PeekedMessage{.message = peek.message, .content = found.entry->Content(position.slot)};
+      reply.answer = PeekedMessage{
+          .message = peek.message,
+          .content = reader_.ContentOf(*found.entry, position.slot, peek.annotations)};
     } else if (found.entry == nullptr && !found.gone) {
       return;
     } else {

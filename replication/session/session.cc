@@ -202,8 +202,13 @@ GetId Session::Impl::Get(bool auto_settle, bool ignores_consumers) {
 bool Session::Impl::Settle(const queue::Settlement& wanted) {
   if (!TakesCommands()) return false;
   const bool was_empty = settles_.list.empty();
+  if (was_empty || wanted.annotations != settles_.list.back().annotations)
+    settles_.annotation_bytes += wanted.annotations.size();
   const bool held_all = consumers_.Settle(wanted, settles_.list);
-  if (settles_.list.size() >= config_.settlements_max) SealSettles();
+  constexpr size_t kAnnotationBytesPerCommand = size_t{32} << 10;
+  if (settles_.list.size() >= config_.settlements_max ||
+      settles_.annotation_bytes > kAnnotationBytesPerCommand)
+    SealSettles();
   if (settles_.list.empty()) return held_all;
   if (!MayWait(wanted)) {
     settles_.due.reset();
@@ -249,6 +254,7 @@ void Session::Impl::SealSettles() {
     at = end;
   }
   settles_.list.clear();
+  settles_.annotation_bytes = 0;
   settles_.due.reset();
 }
 
@@ -405,11 +411,9 @@ GetId Session::Get(bool auto_settle, bool ignores_consumers) {
   Touch();
   return impl_->Get(auto_settle, ignores_consumers);
 }
-bool Session::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
-                     queue::Time not_before) {
+bool Session::Settle(const queue::Settlement& settlement) {
   Touch();
-  return impl_->Settle(
-      {.consumer = consumer, .verdict = verdict, .keys = keys, .not_before = not_before});
+  return impl_->Settle(settlement);
 }
 void Session::SendSettlements() {
   Touch();

@@ -202,8 +202,10 @@ class Session {
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
   GetId Get(bool auto_settle, bool ignores_consumers = false);  // See queue::Get.
   // Returns false if some of the messages are no longer held; they are ignored.
-  bool Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
-              queue::Time not_before = {});
+  bool Settle(const queue::Settlement& settlement);
+  bool Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys) {
+    return Settle({.consumer = consumer, .verdict = verdict, .keys = keys, .not_before = {}});
+  }
   // The next Flush() sends all settlements, without waiting for settle_delay or for earlier ones.
   void SendSettlements();
   // Calls OnCaughtUp() when all earlier commands have been executed.

@@ -28,7 +28,7 @@ void ForRunsWithin(const base::IntervalSet& set, uint64_t first, uint64_t last, 
 
 bool Joins(const queue::Settlement& a, const queue::Settlement& b) {
   return a.consumer == b.consumer && a.verdict == b.verdict && a.not_before == b.not_before &&
-         a.keys.last + 1 == b.keys.first;
+         a.annotations == b.annotations && a.keys.last + 1 == b.keys.first;
 }
 
 }  // namespace

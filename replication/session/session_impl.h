@@ -165,6 +165,7 @@ class Session::Impl {
   bool together_ = false;  // Between BeginBatch() and EndBatch().
   struct OpenSettlements {
     std::vector<queue::Settlement> list;
+    size_t annotation_bytes = 0;  // In the encoding of the list.
     // When to send them. Not set if there are none, or if they are urgent.
     std::optional<base::MonotonicTime> due;
     bool are_wanted = false;  // By SendSettlements(), in the next Flush().

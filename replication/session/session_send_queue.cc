@@ -33,7 +33,7 @@ void SessionSendQueue::Deliver(ConsumerNumber consumer, bool again, queue::Deliv
     Range part{.consumer = consumer, .again = again, .range = range, .era = run.era};
     part.range.keys.last = std::min(range.keys.last, run.last);
     DropPiece(range, part.range.keys.size());
-    steps_.emplace_back(part);
+    steps_.emplace_back(std::move(part));
   }
 }
 
@@ -63,7 +63,8 @@ void SessionSendQueue::Close() {
   open_messages_ = 0;
 }
 
-void SessionSendQueue::Put(const Range& range, const QueueEntry& entry, uint64_t messages) {
+void SessionSendQueue::Put(const Range& range, const QueueEntry& entry, uint64_t messages,
+                           const ContentReader& reader) {
   for (uint64_t i = 0; i < messages; ++i) {
     const uint64_t slot = range.range.first.slot + i;
     if (slot >= entry.slots()) return;  // There is no content to deliver.
@@ -73,7 +74,8 @@ void SessionSendQueue::Put(const Range& range, const QueueEntry& entry, uint64_t
       outcome.deliveries.push_back(
           {.consumer = range.consumer, .again = range.again, .messages = {}});
     }
-    base::Bytes content = entry.Content(static_cast<uint32_t>(slot));
+    base::Bytes content =
+        reader.ContentOf(entry, static_cast<uint32_t>(slot), range.range.annotations);
     open_bytes_ += content.size();
     ++open_messages_;
     outcome.deliveries.back().messages.push_back({.key = range.range.keys.first + i,
@@ -89,7 +91,7 @@ bool SessionSendQueue::PumpRange(Range& range, ContentReader& reader) {
     const Piece piece = FirstPiece(range.range);
     const ContentReader::Found found = reader.Find(piece.entry);
     if (found.entry == nullptr && !found.gone) return false;
-    if (found.entry != nullptr) Put(range, *found.entry, piece.messages);
+    if (found.entry != nullptr) Put(range, *found.entry, piece.messages, reader);
     if (piece.messages >= range.range.keys.size()) return true;
     DropPiece(range.range, piece.messages);
   }

@@ -69,6 +69,7 @@ class CopyReplica final : public replication::StateMachine {
   struct Peek {
     Asker asker;
     queue::MessageView message;
+    base::Bytes annotations;
   };
   struct Proposed {
     Asker asker;

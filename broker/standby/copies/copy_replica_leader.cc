@@ -8,6 +8,7 @@
 #include "base/coding.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
+#include "broker/messages/annotations.h"
 #include "broker/standby/copies/copy_replica.h"
 #include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
@@ -126,19 +127,21 @@ void CopyReplica::StartPeek(const Asker& asker, const queue::Machine& machine, u
   if (own && !log_.has_own_state()) own = log_.map().AtOrAfter(*own);
   if (!own)
     return asker.Refuse(group_, StatusCode::kNotFound, "there is no message at this position");
-  peeks_.emplace(++last_tag_, Peek{asker, *message});
+  peeks_.emplace(++last_tag_, Peek{asker, *message, machine.AnnotationsOf(message->key)});
   group_->Read(last_tag_, {*own});
 }
 
 void CopyReplica::OnRead(uint64_t tag, absl::StatusOr<std::vector<raft::Entry>> entries) {
   const auto found = peeks_.extract(tag);
   if (found.empty()) return;
-  const auto& [asker, message] = found.mapped();
+  const auto& [asker, message, annotations] = found.mapped();
   replication::QueueEntry entry;
   if (!entries.ok() || entries->empty() || !entry.Open(entries->front().payload).ok() ||
       message.position.slot >= entry.slots())
     return asker.Refuse(group_, StatusCode::kNotFound, "the message was removed meanwhile");
-  asker.Answer(group_, replication::PeekedMessage{message, entry.Content(message.position.slot)},
+  asker.Answer(group_,
+               replication::PeekedMessage{
+                   message, WithAnnotations(entry.Content(message.position.slot), annotations)},
                group_->self());
 }
 

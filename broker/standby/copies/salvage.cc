@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/status_macros.h"
+#include "broker/messages/annotations.h"
 #include "broker/streams/copied_stream.h"
 #include "queue/command_codec.h"
 #include "replication/session/queue_entry.h"
@@ -97,7 +98,7 @@ absl::Status Salvage::Read(raft::Index source, const base::Bytes& payload, raft:
     to->push_back({.sequence = static_cast<uint64_t>(kept - messages_.begin()) + 1,
                    .message = standby::ToPublishAgain(publish->messages[slot], *kept,
                                                       queue::Time(now.value())),
-                   .content = entry.Content(slot)});
+                   .content = WithAnnotations(entry.Content(slot), kept->annotations)});
   }
   return absl::OkStatus();
 }

@@ -52,6 +52,14 @@ std::optional<Envelope> Envelope::Parse(std::string_view bytes, size_t body_size
                   bytes.substr(bytes.size() - reader.remaining())};
 }
 
+std::string Envelope::Encode() const {
+  std::string out(1, kFormat);
+  base::PutVarint64(&out, arrived_ms);
+  for (const std::string_view part : {annotations, head, framing})
+    base::PutLengthPrefixed(&out, part);
+  return out.append(footer);
+}
+
 std::string_view Envelope::FirstPrefix() const {
   return base::Reader(framing).LengthPrefixed().value_or("");
 }

@@ -24,6 +24,7 @@ struct Envelope {
   // Returns nullopt if the bytes are empty or malformed, or belong to a body of another size.
   static std::optional<Envelope> Parse(std::string_view bytes, size_t body_size);
 
+  std::string Encode() const;
   std::string_view FirstPrefix() const;  // Returns the bytes between `head` and the body.
   // Returns the rest of the message: the body, with the later prefixes and the footer.
   base::BytesChain AfterFirstPrefix(base::BytesChain body) const;

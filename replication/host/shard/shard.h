@@ -204,6 +204,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void MoveClusterTime(absl::Duration by) {
     platform_.ports->SetLogClock(cluster_clock_.clocks().log + by);
   }
+  raft::LogTime LogNow() const { return cluster_clock_.EstimatedTime(); }
   // Returns the time that the cluster's wall clock, as it is set now, gives to a log time.
   absl::Time WallTimeOf(raft::LogTime time) const {
     return absl::UnixEpoch() + absl::Microseconds(time.value()) + ClockCorrection();

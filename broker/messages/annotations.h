@@ -1,0 +1,18 @@
+// Merges the annotations of consumers into a stored message.
+#pragma once
+
+#include <string_view>
+
+#include "base/bytes.h"
+
+namespace warren::broker {
+
+// Returns whether a consumer may set this annotation. Others direct the broker, or are its reports.
+bool MayConsumersAnnotate(std::string_view name);
+
+// Returns the message with the annotations (queue/annotations.h) in its headers and in its
+// envelope. Each value is an encoded value of AMQP 1.0. Copies the body, unless there are none.
+// Leaves out invalid annotations, and returns a damaged message unchanged.
+base::Bytes WithAnnotations(const base::Bytes& content, const base::Bytes& annotations);
+
+}  // namespace warren::broker
