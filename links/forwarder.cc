@@ -11,7 +11,9 @@
 #include "base/planted_bug.h"
 #include "base/text/text.h"
 #include "broker/messages/message_position.h"
+#include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
+#include "formats/amqp10/conversion/to_amqp091.h"
 
 namespace warren::links {
 namespace {
@@ -35,6 +37,11 @@ bool IsAboutAMessage(const absl::Status& why) {
   return error->code == ReplyCode::kPreconditionFailed ||
          error->code == ReplyCode::kContentTooLarge || error->code == ReplyCode::kFrameError ||
          error->code == ReplyCode::kSyntaxError;
+}
+
+base::Bytes StoredBodyOf(const client::DeliveryView& message) {
+  if (!broker::HasSections(message.properties)) return message.TakeBody();
+  return amqp10::ToAmqp091().Convert(message.TakeBody(), {}).body;
 }
 
 }  // namespace
@@ -190,7 +197,14 @@ void Forwarder::PublishUnsent() {
 }
 
 void Forwarder::Publish(HeldMessage message) {
-  const client::DeliveryView view = message.content.view();
+  client::DeliveryView view = message.content.view();
+  std::string unmarked;
+  if (broker::HasSections(view.properties) &&
+      !run_->Supports(options_.end, broker::kSectionsCapability)) {
+    view.whole = StoredBodyOf(view);
+    view.body = view.whole.view();
+    view.properties = unmarked = broker::MarkSections(view.properties, false);
+  }
   client::Message outgoing;
   if (!options_.prepare(view, &outgoing)) return events_.settled(message, Fate::kDropped);
   EditHeaders(message, &outgoing);
@@ -255,7 +269,7 @@ std::optional<HeldMessage>* Forwarder::FindPublished(uint64_t number) {
 // random exchange. It then goes to all queues. Only its body identifies a returned message.
 bool Forwarder::RoutesAgain(std::string_view body) {
   const auto matches = [body](const std::optional<HeldMessage>& each) {
-    return each && each->content.view().body == body;
+    return each && StoredBodyOf(each->content.view()) == body;
   };
   const bool is_retry = std::any_of(published_.begin(), published_.end(), [&](const auto& each) {
     return matches(each) && !each->only_queues.empty();

@@ -9,6 +9,7 @@
 
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
+#include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/link_control.h"
 
@@ -262,6 +263,12 @@ void SourceConsumer::Consume() {
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
   run_->RequestPositions(&consumer);
+  gets_sections_ =
+      gets_sections_ ||
+      (options_.keeps_sections && run_->Supports(End::kSource, broker::kSectionsCapability) &&
+       run_->Supports(End::kDestination, broker::kSectionsCapability));
+  consumer.arguments.Erase(broker::kSectionsHeader);
+  if (gets_sections_) consumer.arguments.Set(broker::kSectionsHeader, true);
   channel_->Consume(
       consumer, [this](const client::DeliveryView& message) { OnDelivery(message); },
       [this](const absl::StatusOr<client::Reply>& reply) {
@@ -318,6 +325,9 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   ++taken_;
+  std::string unmarked;  // A publisher may have set the header. Only a consumer gets sections.
+  if ((!gets_sections_ || message.consumer_tag.empty()) && broker::HasSections(message.properties))
+    message.properties = unmarked = broker::MarkSections(message.properties, false);
   const int64_t returns = CountsReturns() ? std::min<int64_t>(ReturnsOf(message), INT32_MAX) : 0;
   int64_t& most_returns = run_->memory().most_returns;
   most_returns = taken_ == 1 ? returns : std::max(most_returns, returns);

@@ -52,6 +52,8 @@ class SourceConsumer {
     std::string exchange{};
     // For a consumer that begins during SetSharing().
     std::optional<int64_t> sharing_priority{};
+    // If both ends can, a message of AMQP 1.0 moves with its sections; see broker::kSectionsHeader.
+    bool keeps_sections = true;
   };
   struct Events {
     base::Callback<void(const amqp::client::DeliveryView&)> delivered;
@@ -166,6 +168,7 @@ class SourceConsumer {
   bool shares_ = false;
   bool began_sharing_ = false;  // Such a consumer is replaced, so that a later run can evict it.
   bool must_renew_ = false;
+  bool gets_sections_ = false;
   bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.

@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 #include "broker/access/user_names.h"
 #include "broker/clients/stream_selection.h"
+#include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/ports/stream_handle.h"
 #include "broker/publishing/reply_to.h"
@@ -115,6 +116,8 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   if (!queue.traits().keeps_delivered) options->timeout = cluster::ConsumerTimeoutOf(arguments);
   const amqp::Value* const positions = arguments.Find(kPositionHeader);
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
+  const amqp::Value* const sections = arguments.Find(kSectionsHeader);
+  options->wants_sections = sections != nullptr && sections->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
   if (queue.traits().has_offsets) {
     Refusal refusal =

@@ -14,6 +14,7 @@
 #include "broker/clients/room_for_lists.h"
 #include "broker/events/audit.h"
 #include "broker/limits/vhost_quotas.h"
+#include "broker/publishing/message_router.h"
 
 namespace warren::broker {
 namespace {
@@ -536,6 +537,13 @@ void ClientContext::AddTo(std::vector<ChannelCountersRow>* rows) const {
 
 void ClientContext::AddTo(Counters* counters) const {
   for (const auto& [number, channel] : channels_) *counters += channel->counters();
+}
+
+void ClientContext::CountParsing(size_t bytes) {
+  constexpr size_t kFreeBytes = 4096;
+  if (bytes <= kFreeBytes) return;
+  route_steps_ += bytes;
+  platform().router->turns().routing.Count(vhost(), std::min(bytes, kRouteStepsMax));
 }
 
 }  // namespace warren::broker

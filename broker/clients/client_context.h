@@ -75,6 +75,8 @@ class ClientContext : public Client {
   const std::shared_ptr<Auditor>& auditor();                        // Requires: logged in.
   std::string DistinctUser() const;  // See DistinctName(). Uses the topology.
   uint64_t* route_steps() { return &route_steps_; }
+  // Parsing counts like routing, so that large values take turns with the work of other clients.
+  void CountParsing(size_t bytes);
   cluster::ExclusiveOwner owner() const;
   // Call before an exclusive queue is declared. Returns the callback for the declaration.
   ResultFn<QueueDeclared> ExpectOwnQueue(ResultFn<QueueDeclared> done);

@@ -38,6 +38,7 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
       options->selection == nullptr ? StreamSelection() : *options->selection;
   selection.start = *start;
   selection.filter_values.clear();
+  selection.wants_envelopes |= options->wants_sections;
   if (const amqp::Value* const filter = arguments.Find("x-stream-filter")) {
     for (const amqp::Value& each : filter->AsArray() ? *filter->AsArray() : amqp::Array{*filter}) {
       selection.filter_values.push_back(*each.AsString());

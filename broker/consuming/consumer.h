@@ -41,6 +41,7 @@ class Consumer final : public QueueConsumer {
     uint32_t prefetch = 0;
     std::optional<queue::Span> timeout;
     bool wants_positions = false;  // See broker/messages/message_position.h.
+    bool wants_sections = false;   // See broker/messages/sections.h.
     std::optional<queue::LinkClaim> link;
     bool is_idle = false;                 // The consumer gets no credit; see kLinkIdleArgument.
     std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.

@@ -37,9 +37,9 @@ amqp::Table ServerProperties(const std::string& product, const std::string& vers
           {"version", version.empty() ? base::kRabbitMqVersion : version}};
 }
 
-void AnnounceLinks(amqp::Table* properties) {
+void Announce(std::string_view capability, amqp::Table* properties) {
   amqp::Table capabilities = *properties->Find("capabilities")->AsTable();
-  capabilities.Set(kLinksCapability, true);
+  capabilities.Set(capability, true);
   properties->Set("capabilities", std::move(capabilities));
 }
 

@@ -11,7 +11,7 @@ namespace warren::broker {
 // capabilities. Empty arguments have defaults.
 amqp::Table ServerProperties(const std::string& product, const std::string& version,
                              const std::string& platform, const std::string& cluster_name);
-// Adds kLinksCapability to the result of ServerProperties().
-void AnnounceLinks(amqp::Table* properties);
+// Adds a capability to the result of ServerProperties().
+void Announce(std::string_view capability, amqp::Table* properties);
 
 }  // namespace warren::broker

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/messages/sections.h"
+#include "broker/ports/link_extensions.h"
 #include "broker/settings/cluster_name.h"
 #include "broker/settings/server_properties.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
@@ -45,14 +48,16 @@ void ClientServices::Provide(ClientPlatform* platform) {
 void ClientServices::UpdateServerProperties(const Topology& topology) {
   const BrokerConfig& config = *shared_->config;
   std::string name = ClusterName(topology, config.cluster_name);
-  const bool supports_links = SupportsLinks(topology);
+  const uint32_t protocol = topology.settings().protocol;
   const bool is_set = !config_.server_properties.empty();
-  if (is_set && name == cluster_name_ && supports_links == announces_links_) return;
+  if (is_set && name == cluster_name_ && protocol == announced_protocol_) return;
   cluster_name_ = std::move(name);
-  announces_links_ = supports_links;
+  announced_protocol_ = protocol;
   config_.server_properties =
       ServerProperties(config.product, config.version, config.platform, cluster_name_);
-  if (announces_links_) AnnounceLinks(&config_.server_properties);
+  if (SupportsLinks(topology)) Announce(kLinksCapability, &config_.server_properties);
+  if (protocol >= replication::kProtocolEnvelopes)
+    Announce(kSectionsCapability, &config_.server_properties);
 }
 
 }  // namespace warren::broker

@@ -36,7 +36,7 @@ class ClientServices {
   Latencies latencies_;
   ClientConfig config_;
   std::string cluster_name_;  // In config_.server_properties, like the next one.
-  bool announces_links_ = false;
+  uint32_t announced_protocol_ = 0;
 };
 
 }  // namespace warren::broker

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "broker/messages/message_position.h"
+#include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
 #include "replication/transport/hello.h"
 
@@ -16,7 +17,8 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   config.server_properties.Set("product", "Warren");
   config.server_properties.Set("capabilities",
                                amqp::Table{{std::string(kPositionsCapability), true},
-                                           {std::string(kLinksCapability), true}});
+                                           {std::string(kLinksCapability), true},
+                                           {std::string(kSectionsCapability), true}});
   platform_.config = &config;
   platform_.topology = [this]() -> const std::shared_ptr<const Topology>& {
     return directory.topology();

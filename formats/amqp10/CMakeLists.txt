@@ -1,7 +1,7 @@
 warren_library(
   NAME amqp10
-  SOURCES sections.cc value.cc writer.cc
-  DEPS warren::amqp warren::base absl::function_ref)
+  SOURCES published.cc sections.cc value.cc writer.cc
+  DEPS warren::amqp warren::base absl::function_ref absl::status absl::strings)
 
 warren_test(
   NAME amqp10_tests

@@ -104,6 +104,9 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   void Handle(const amqp::TxRollback& method);
   bool BeginTransaction();
   void PublishContent();
+  void PublishSections();
+  void Publish(std::string_view properties, const base::BytesChain& body,
+               std::string_view envelope);
   void Return(const amqp::ReplyError& why);  // The current message.
   void RefuseUnfinished(const amqp::ReplyError& error) override;
   void OnReturned(const MessageHead& head, const base::Bytes& body) override;

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/messages/restart_salt.h"
+#include "broker/messages/sections.h"
 #include "protocols/amqp091/channel.h"
 
 namespace warren::broker::amqp091 {
@@ -25,6 +26,15 @@ std::optional<PositionWriter> PositionsFor(const Consumer* consumer,
       absl::StrCat(platform.cluster, "/", value_of(kHistoryParameter, kHistoryBytesMax),
                    value_of(kRestartSaltParameter, kRestartSaltBytesMax), "/", queue.group.value()),
       &queue.config);
+}
+
+// Only the broker may set the header, so it is removed from a message without an envelope.
+base::Bytes WithSectionsAsBody(const Message& message) {
+  const bool has_sections = !message.envelope().empty();
+  const base::BytesChain body(message.body());
+  const std::string properties = MarkSections(message.properties(), has_sections);
+  return EncodeMessage({.exchange = {}, .routing_key = {}, .properties = properties},
+                       has_sections ? base::BytesChain(ToSections(message.head(), body)) : body);
 }
 
 }  // namespace
@@ -52,7 +62,13 @@ void Channel::Deliver(const Deliveries& deliveries) {
     *at++ = delivered.acquired > 0 ? 1 : 0;
     at = amqp::PutBytes(at, message->names());
     *at = amqp::kFrameEnd;
-    WriteMessage(*message, delivered, queue, positions ? &*positions : nullptr);
+    const PositionWriter* const writer = positions ? &*positions : nullptr;
+    if (consumer == nullptr || !consumer->options().wants_sections ||
+        (message->envelope().empty() && !MentionsSections(message->properties()))) {
+      WriteMessage(*message, delivered, queue, writer);
+    } else {
+      WriteMessage(*Message::Parse(WithSectionsAsBody(*message)), delivered, queue, writer);
+    }
   }
   connection_.RequestFlush();
 }

@@ -1,9 +1,12 @@
 // Channel: basic.publish, confirms and transactions.
 #include <utility>
 
+#include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
+#include "broker/publishing/message_router.h"
 #include "protocols/amqp091/channel.h"
 #include "protocols/refused_messages.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker::amqp091 {
 namespace {
@@ -59,15 +62,45 @@ void Channel::PublishContent() {
   if (unfinished_ != 0) connection_.platform().unfinished->End(&unfinished_);
   method_ = amqp::BasicPublish::kId;
   const IncomingMessage& content = content_.message();
+  if (connection_.is_link() && HasSections(content.properties)) return PublishSections();
+  Publish(content.properties, content.body, {});
+}
+
+// If the vhost must wait for its turn, the publisher does not read the message, and asks for it
+// again.
+void Channel::PublishSections() {
+  const IncomingMessage& content = content_.message();
+  const ClientPlatform& platform = connection_.platform();
+  if (platform.router->turns().routing.MustWait(connection_.vhost()))
+    return Publish(content.properties, content.body, {});
+  absl::StatusOr<FromSections> read =
+      absl::FailedPreconditionError("not all nodes support x-warren-sections yet");
+  if (platform.topology()->settings().protocol >= replication::kProtocolEnvelopes)
+    read = FromSections::Read(content.properties, content.body.Flatten(),
+                              static_cast<uint64_t>(absl::ToUnixMillis(platform.wall_now())));
+  const size_t parsed_bytes = read.ok() ? read->parsed_bytes : content.body.size();
+  if (read.ok()) {
+    Publish(read->properties, read->body, read->envelope);
+  } else {
+    RecordRefused(connection_, 1, std::string(read.status().message()));
+    Refuse(ReplyCode::kPreconditionFailed, std::string(read.status().message()));
+  }
+  connection_.CountParsing(parsed_bytes);
+}
+
+void Channel::Publish(std::string_view properties, const base::BytesChain& body,
+                      std::string_view envelope) {
+  const IncomingMessage& content = content_.message();
   const ClientMessage message{.exchange = content.exchange,
                               .routing_key = content.routing_key,
-                              .properties = content.properties,
-                              .body = content.body,
+                              .properties = properties,
+                              .body = body,
                               .mandatory = content.mandatory,
                               .wants_confirm = confirms_,
                               .selects_queues = connection_.is_link(),
                               .moved_to = connection_.moves_to(),
-                              .waits_at_quota = connection_.is_link()};
+                              .waits_at_quota = connection_.is_link(),
+                              .envelope = envelope};
   Refusal refusal = transaction_ == nullptr ? publisher().Publish(message)
                                             : transactions().Publish(transaction_, message);
   // Closing the channel is harder to overlook, but would end its consumers.

@@ -11,6 +11,7 @@
 #include "broker/clients/converters.h"
 #include "broker/publishing/message_router.h"
 #include "formats/amqp10/conversion/names.h"
+#include "formats/amqp10/published.h"
 #include "protocols/amqp10/outcome.h"
 #include "protocols/refused_messages.h"
 
@@ -19,54 +20,11 @@ namespace {
 
 using amqp10::Sections;
 
-const char* TextOf(amqp10::SectionsFault fault) {
-  switch (fault) {
-    case amqp10::SectionsFault::kMalformedValue:
-      return "a value is malformed, truncated or nested too deeply, or there are more than a "
-             "million";
-    case amqp10::SectionsFault::kTooManySections:
-      return "its body has more than 65,536 sections";
-    case amqp10::SectionsFault::kNotASection:
-      return "a value is not a section";
-    case amqp10::SectionsFault::kWrongType:
-      return "a section has a wrong type";
-    default:
-      return "the sections are repeated or out of order";
-  }
-}
-
-// Each delivery decodes the annotations, without the rest of the message.
-std::optional<Error> CheckAnnotations(const Value& annotations) {
-  constexpr size_t kBytesMax = size_t{128} << 10;
-  if (annotations.is_null()) return std::nullopt;
-  std::string alone;
-  if (annotations.data().size() <= kBytesMax) Writer(&alone).Copy(annotations);
-  if (!amqp10::Decoder(alone).Next())
-    return Error{Condition::kResourceLimit,
-                 "the message annotations are larger than 128 KiB, or have too many values"};
-  for (Elements elements = annotations.elements(); !elements.AtEnd();) {
-    const Value key = elements.Next();
-    elements.Next();
-    if (key.type() != Type::kUlong &&
-        (key.type() != Type::kSymbol || !key.data().starts_with(amqp10::kAnnotationPrefix)))
-      return Error{Condition::kDecode,
-                   "the key of a message annotation must be a symbol that begins with x-"};
-  }
-  return std::nullopt;
-}
-
 std::optional<Error> ParseMessage(std::string_view message, Sections* sections) {
-  const auto malformed = [](const std::string& why) {
-    return Error{Condition::kDecode, "malformed message: " + why};
-  };
-  if (const auto fault = Sections::Parse(message, sections, amqp10::kMessageElementsMax);
-      fault != amqp10::SectionsFault::kNone)
-    return malformed(TextOf(fault));
-  if (sections->body_sections == 0) return malformed("it has no body section");
-
-  if (!amqp10::HasValidTextInSections(message))
-    return malformed("a string is not UTF-8, or a symbol is not ASCII");
-  return CheckAnnotations(sections->message_annotations);
+  const absl::Status status = amqp10::ParsePublished(message, sections);
+  if (status.ok()) return std::nullopt;
+  return Error{absl::IsResourceExhausted(status) ? Condition::kResourceLimit : Condition::kDecode,
+               std::string(status.message())};
 }
 
 // The publisher sees the message as AMQP 0-9-1 has it. So what it must check or obey may not get
@@ -109,15 +67,6 @@ std::optional<uint64_t> TimeToLive(const Sections& sections, const amqp10::Prope
     return ttl;
   const std::optional<uint64_t> until_expiry = TimeUntil(properties.absolute_expiry_time, now_ms);
   return until_expiry.value_or(0) < kEndless ? until_expiry : std::nullopt;
-}
-
-// Parsing counts like routing, so that large values take turns with the work of other clients.
-void CountParsing(Connection& connection, size_t bytes) {
-  constexpr size_t kFreeBytes = 4096;
-  if (bytes <= kFreeBytes) return;
-  *connection.route_steps() += bytes;
-  connection.platform().router->turns().routing.Count(connection.vhost(),
-                                                      std::min(bytes, kRouteStepsMax));
 }
 
 }  // namespace
@@ -241,7 +190,7 @@ bool PublishingLink::Publish(const Delivery& delivery) {
   const absl::Cleanup count = [&connection = session().connection(),
                                bytes = malformed ? delivery.message.size()
                                                  : sections.ParsedBytes(delivery.message.size())] {
-    CountParsing(connection, bytes);
+    connection.CountParsing(bytes);
   };
   if (malformed) return reject(*std::move(malformed));
   const auto properties = amqp10::Properties::Of(sections.properties);

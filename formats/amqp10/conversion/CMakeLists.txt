@@ -1,6 +1,6 @@
 warren_library(
   NAME amqp10_conversion
-  SOURCES envelope.cc from_amqp091.cc names.cc table_writer.cc to_amqp091.cc
+  SOURCES envelope.cc from_amqp091.cc names.cc shown_message.cc table_writer.cc to_amqp091.cc
   DEPS warren::amqp warren::amqp10 warren::base absl::strings)
 
 warren_test(

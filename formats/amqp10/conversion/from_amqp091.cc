@@ -131,6 +131,12 @@ void WriteHeaderSection(const amqp::PropertiesView& properties, const FromAmqp09
   writer->EndFields(list);
 }
 
+bool IsWrittenByLinks(std::string_view name) {
+  return name == "x-received-from" || name.starts_with("x-shovelled") ||
+         name.starts_with("x-opt-shovel") || name.starts_with("x-refused-") ||
+         name.starts_with("x-original-");
+}
+
 bool IsDeathMark(std::string_view name) {
   return name.starts_with("x-first-death-") || name.starts_with("x-last-death-");
 }
@@ -240,10 +246,12 @@ std::string_view FromAmqp091::Convert(std::string_view exchange, std::string_vie
 
   DescribeSection(Section::kMessageAnnotations, &writer);
   const Writer::Open annotations = writer.BeginMap();
-  writer.Symbol(kExchangeAnnotation);
-  WriteStringOrBinary(exchange, &writer);
-  writer.Symbol(kRoutingKeyAnnotation);
-  WriteStringOrBinary(routing_key, &writer);
+  if (options.has_route) {
+    writer.Symbol(kExchangeAnnotation);
+    WriteStringOrBinary(exchange, &writer);
+    writer.Symbol(kRoutingKeyAnnotation);
+    WriteStringOrBinary(routing_key, &writer);
+  }
   if (type && !is_body_encoded) {
     writer.Symbol(kTypeAnnotation);
     WriteStringOrBinary(*type, &writer);
@@ -298,11 +306,13 @@ bool FromAmqp091::IsWrittenByBroker(std::string_view annotation, const Options& 
   return annotation == kExchangeAnnotation || annotation == kRoutingKeyAnnotation;
 }
 
-// Dead-lettering and interceptors change only the headers, so these replace the publisher's values.
+// Dead-lettering, links and interceptors change only the headers, so these replace the publisher's
+// values.
 void FromAmqp091::WriteAnnotationsOfEnvelope(const Options& options, Writer* writer) const {
   constexpr std::string_view kReceivedTime = "x-opt-rabbitmq-received-time";
   const auto is_in_headers = [&options](std::string_view name) {
-    return name == "x-routed-by" || (options.has_deaths && IsDeathMark(name));
+    return name == "x-routed-by" || IsWrittenByLinks(name) ||
+           (options.has_deaths && IsDeathMark(name));
   };
   for (const auto& [name, tag, raw] : fields_) {
     if (!is_in_headers(name)) continue;

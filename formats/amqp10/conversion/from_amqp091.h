@@ -32,6 +32,7 @@ class FromAmqp091 {
     const Envelope* envelope = nullptr;
     bool has_deaths = false;  // A broker has written x-death, which becomes x-opt-deaths.
     const Delivery* delivery = nullptr;  // Null: the result is for a stream.
+    bool has_route = true;               // Adds x-exchange and x-routing-key.
   };
 
   // Returns the bytes that precede the body: the converted message is the result followed by

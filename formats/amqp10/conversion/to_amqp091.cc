@@ -21,6 +21,12 @@ base::Bytes SliceOf(const base::Bytes& whole, std::string_view part) {
   return whole.Slice(static_cast<size_t>(part.data() - whole.data()), part.size());
 }
 
+std::string_view ShortName(const Value& name, std::string_view otherwise) {
+  return name.AsBytes().value_or(otherwise).substr(0, amqp::kShortStringMax);
+}
+
+}  // namespace
+
 base::Bytes BodyOf(const base::Bytes& message, const Sections& sections) {
   if (sections.body_kind != Section::kData) return SliceOf(message, sections.body);
   if (sections.body_sections == 1) return SliceOf(message, sections.first_body_section.data());
@@ -29,12 +35,6 @@ base::Bytes BodyOf(const base::Bytes& message, const Sections& sections) {
   while (const std::optional<Value> data = decoder.Next()) joined.Append(data->data());
   return joined.Freeze();
 }
-
-std::string_view ShortName(const Value& name, std::string_view otherwise) {
-  return name.AsBytes().value_or(otherwise).substr(0, amqp::kShortStringMax);
-}
-
-}  // namespace
 
 Amqp091Message ToAmqp091::Convert(const base::Bytes& message, const Options& options) {
   Sections sections;

@@ -22,6 +22,9 @@ struct Amqp091Message {
   base::Bytes body;
 };
 
+// Returns the body as AMQP 0-9-1 has it. `sections` must refer to `message`.
+base::Bytes BodyOf(const base::Bytes& message, const Sections& sections);
+
 // Keep one object for many messages: it reuses its memory. Thread safety: a plain value.
 class ToAmqp091 {
  public:
