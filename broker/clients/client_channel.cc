@@ -297,7 +297,8 @@ void ClientChannel::Trace(const cluster::Queue& queue,
                                  .exchange = stored->exchange(),
                                  .routing_keys = keys,
                                  .properties = stored->properties(),
-                                 .has_deaths = stored->has_deaths()},
+                                 .has_deaths = stored->has_deaths(),
+                                 .envelope = stored->envelope()},
                                 stored->body(), queue.name, message.acquired > 0);
 }
 

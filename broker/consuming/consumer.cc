@@ -31,6 +31,7 @@ Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, 
 Consumer::~Consumer() = default;
 
 void Consumer::Start() {
+  if (options_.has_client_credit) allowed_at_ = subscriber_->Now();
   replication::ConsumerOptions wanted;
   wanted.priority = options_.priority;
   // Quorum queues ignore the flag, as in RabbitMQ.
@@ -73,11 +74,13 @@ void Consumer::NoteGranted(uint32_t credit) {
 }
 
 void Consumer::Allow(uint32_t messages) {
+  if (messages == 0 && allowance_ > 0) allowed_at_ = subscriber_->Now();
   allowance_ = messages;
   if (outstanding_ > messages) WithdrawCredit();
 }
 
 bool Consumer::Drain(uint32_t messages) {
+  allowed_at_ = subscriber_->Now();
   Allow(outstanding_ > 0 ? 0 : messages);
   const bool has_asked = MayBeGranted() && Request(messages) > 0;
   allowance_ = 0;

@@ -80,6 +80,13 @@ class Consumer final : public QueueConsumer {
   // is lowered, more may arrive until credit() is kStanding again.
   void Allow(uint32_t messages);
   uint32_t allowance() const { return allowance_; }
+  // Returns when the allowance has last ended otherwise than by deliveries; nullopt if there is
+  // one.
+  std::optional<base::MonotonicTime> WithoutCreditSince() const {
+    return options_.has_client_credit && allowance_ == 0 && MayBeGranted()
+               ? std::optional(allowed_at_)
+               : std::nullopt;
+  }
   // Like Request(), and ends the allowance. Returns false if standing credit must be withdrawn
   // first; call it again when MayBeGranted(). Requires: MayBeGranted(), and `messages` > 0.
   bool Drain(uint32_t messages);
@@ -145,6 +152,7 @@ class Consumer final : public QueueConsumer {
   uint32_t window_ = 0;
   uint32_t outstanding_ = 0;  // Granted and not used yet.
   uint32_t allowance_ = 0;
+  base::MonotonicTime allowed_at_;
   uint64_t received_bytes_ = 0;  // Since the last grant.
   Credit credit_ = Credit::kStanding;
   bool queue_was_empty_ = false;

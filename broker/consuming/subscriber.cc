@@ -117,6 +117,8 @@ std::vector<ConsumerProgress> Subscriber::Progress() const {
       progress.oldest_age = now - found->second;
     if (holder.acknowledged_at) progress.since_acknowledgement = now - *holder.acknowledged_at;
     if (holder.held > 0) progress.silence = now - holder.silent_since;
+    if (const auto since = consumer->WithoutCreditSince(); since && holder.held == 0)
+      progress.without_credit = now - std::max(*since, holder.silent_since);
     all.push_back(progress);
   }
   return all;

@@ -124,6 +124,7 @@ class Subscriber {
   }
   void OnEnded(Consumer& consumer, ConsumerEnd why);
   void FlushLater() { listener_->FlushLater(); }
+  base::MonotonicTime Now() const { return listener_->Now(); }
   // Returns how many of `wanted` further messages the prefetch limits permit for the consumer.
   uint32_t CreditFor(const Consumer& consumer, uint32_t wanted) const;
 

@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "broker/messages/sections.h"
 #include "broker/ports/connection_name.h"
+#include "formats/amqp10/conversion/shown_message.h"
 
 namespace warren::broker {
 namespace {
@@ -102,6 +104,20 @@ amqp::Table Firehose::Describe(const TracedMessage& message) const {
 
 void Firehose::Publish(const TracedMessage& message, std::string routing_key, amqp::Table headers,
                        base::BytesChain body) {
+  if (!message.envelope.empty()) {
+    amqp10::ShownMessage shown = amqp10::ShownMessage::Of(
+        ToSections({.exchange = message.exchange,
+                    .routing_key = message.routing_keys.empty() ? "" : message.routing_keys.front(),
+                    .properties = message.properties,
+                    .has_deaths = message.has_deaths,
+                    .envelope = message.envelope},
+                   body));
+    // The headers must fit into a frame, and have the application properties already.
+    constexpr size_t kPropertiesBytesMax = size_t{64} << 10;
+    if (message.properties.size() <= kPropertiesBytesMax)
+      headers.Set("sections", std::move(shown.sections));
+    body = base::BytesChain(std::move(shown.body));
+  }
   amqp::Properties properties;
   properties.headers = std::move(headers);
   publisher_->Publish({.vhost = message.client->vhost(),

@@ -100,6 +100,8 @@ struct ConsumerProgress {
   // For how long it has held messages without settling one: at present, and at most before.
   absl::Duration silence{};
   absl::Duration longest_silence{};
+  // For a client that gives credit: for how long it has had neither credit nor messages.
+  absl::Duration without_credit{};
 };
 
 struct ConsumerRow {

@@ -20,6 +20,7 @@ struct TracedMessage {
   std::span<const std::string_view> routing_keys = {};  // Including those in CC and BCC.
   std::string_view properties = {};                     // Flags and property list.
   bool has_deaths = false;                              // See MessageHead.
+  std::string_view envelope = {};                       // See MessageHead.
 };
 
 // Receives every message that is published or delivered in a traced vhost.

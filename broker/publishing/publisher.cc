@@ -394,7 +394,8 @@ void Publisher::Trace(const Checked& checked, std::span<const RoutedMessage> cop
                                          .channel = sender_.channel,
                                          .exchange = checked.message.exchange,
                                          .routing_keys = checked.keys.all,
-                                         .properties = checked.properties.bytes()},
+                                         .properties = checked.properties.bytes(),
+                                         .envelope = checked.message.envelope},
                                         checked.message.body, routed);
 }
 

@@ -40,29 +40,35 @@ const char* NameOf(queue::MessageState state) {
   return "";
 }
 
-json::object DescribeContent(const amqp10::Amqp091Message& content) {
+json::object DescribeContent(const operations::StoredMessage& message) {
+  const amqp10::Amqp091Message& content = message.content;
+  const std::optional<amqp10::ShownMessage> shown = message.ShowSections();
+  const base::Bytes& body = shown ? shown->body : content.body;
   // Publishers can send malformed properties. Then only the rest of the message is shown.
   const auto decoded = amqp::Properties::Decode(content.properties);
-  const std::string payload(content.body.view().substr(0, kPayloadShownMax));
+  const std::string payload(body.view().substr(0, kPayloadShownMax));
   const bool is_text = base::IsUtf8(payload);
-  return {{"exchange", Text(content.exchange)},
-          {"routing_key", Text(content.routing_key)},
-          {"properties", decoded.ok() ? cluster::PropertiesToJson(*decoded) : json::object()},
-          {"payload_bytes", content.body.size()},
-          {"payload", Text(is_text ? payload : absl::Base64Escape(payload))},
-          {"payload_encoding", is_text ? "string" : "base64"}};
+  json::object row = {
+      {"exchange", Text(content.exchange)},
+      {"routing_key", Text(content.routing_key)},
+      {"properties", decoded.ok() ? cluster::PropertiesToJson(*decoded) : json::object()},
+      {"payload_bytes", body.size()},
+      {"payload", Text(is_text ? payload : absl::Base64Escape(payload))},
+      {"payload_encoding", is_text ? "string" : "base64"}};
+  if (shown) row["sections"] = cluster::TableToJson(shown->sections);
+  return row;
 }
 
 json::object Describe(const operations::StoredMessage& message) {
   const amqp10::Amqp091Message& content = message.content;
   if (const auto& place = message.in_stream) {
     json::object row = place->unreadable > 0 ? json::object{{"unreadable", place->unreadable}}
-                                             : DescribeContent(content);
+                                             : DescribeContent(message);
     row["offset"] = place->offset.value();
     row["timestamp"] = place->time.ms;
     return row;
   }
-  json::object row = DescribeContent(content);
+  json::object row = DescribeContent(message);
   row["position"] = message.position.value_or(0);
   row["state"] = NameOf(message.in_queue->state);
   row["delivery_count"] = message.in_queue->failed;

@@ -113,6 +113,7 @@ void PutProgress(const broker::ConsumerRow& of, const Samples& samples,
   if (progress.since_acknowledgement)
     row.set_last_ack_seconds(absl::ToDoubleSeconds(*progress.since_acknowledgement));
   consumer->set_silence_seconds(absl::ToDoubleSeconds(progress.silence));
+  consumer->set_without_credit_seconds(absl::ToDoubleSeconds(progress.without_credit));
   consumer->set_longest_silence_seconds(absl::ToDoubleSeconds(progress.longest_silence));
   if (samples.size() < 2) return;
   const Sample& earlier = *samples[samples.size() - 2];
@@ -210,7 +211,9 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
   std::vector<broker::ConsumerRow> all = context.broker.ListConsumers();
   std::erase_if(all, [&](const broker::ConsumerRow& row) {
     const bool is_sole = row.exclusive || (row.active && row.is_single);
-    const bool is_silent = row.progress && row.progress->silence >= kRecentPeriod;
+    const bool is_silent =
+        row.progress && (row.progress->silence >= kRecentPeriod ||
+                         (row.active && row.progress->without_credit >= kRecentPeriod));
     return (question.topic() == Question::RECENT && !is_silent) ||
            (question.has_vhost() && row.vhost != question.vhost()) ||
            (question.topic() == Question::SOLE_CONSUMERS && !is_sole);

@@ -205,6 +205,17 @@ TEST_F(RuleTest, AlarmsAndFullQueuesBlockPublishers) {
               ElementsAre("critical blocked_publishers b", "warning blocked_publishers q"));
 }
 
+TEST_F(RuleTest, AConsumerWithoutCreditIsNamedOnlyWhileMessagesWait) {
+  ObservedQueue& queue = Queue("q", std::string(kWaiting) + "consumers: 1");
+  Merge("row {consumer_tag: '7'} without_credit_seconds: 120",
+        &queue.silent_consumers.emplace_back());
+  queue.state->set_oldest_seconds(1);
+  EXPECT_THAT(Found(), IsEmpty());
+  queue.state->set_oldest_seconds(50);
+  EXPECT_THAT(Found(), ElementsAre("warning stuck_consumer q"));
+  EXPECT_THAT(First().evidence, HasSubstr("handle 7"));
+}
+
 TEST_F(RuleTest, ConsumerIsStuckOnlyIfItIsMuchSlowerThanUsual) {
   reports::Consumer& consumer =
       Queue("q", std::string(kWaiting) + "consumers: 1").silent_consumers.emplace_back();

@@ -7,6 +7,7 @@
 
 #include "base/status_macros.h"
 #include "broker/messages/message.h"
+#include "broker/messages/sections.h"
 #include "operations/messages/batch_publisher.h"
 #include "operations/messages/queue_requests.h"
 #include "queue/command_codec.h"
@@ -25,7 +26,8 @@ absl::StatusOr<bool> VisitPeeked(uint64_t place, const replication::PeekedMessag
   return visit(
       {.content = {stored.exchange(), stored.routing_key(), stored.properties(), stored.body()},
        .position = replication::LeasedKeyAt(place) ? std::nullopt : std::optional(place + 1),
-       .in_queue = peeked.message});
+       .in_queue = peeked.message,
+       .stored = peeked.content});
 }
 
 // Its functions return whether they have visited all their messages.
@@ -148,6 +150,18 @@ class MessagesOfQueue final : public StoredMessages {
 };
 
 }  // namespace
+
+// A stream stores the messages of all protocols as sections.
+std::optional<amqp10::ShownMessage> StoredMessage::ShowSections() const {
+  if (in_stream) {
+    amqp10::ShownMessage shown = amqp10::ShownMessage::Of(stored);
+    return shown.fits_amqp091 ? std::nullopt : std::optional(std::move(shown));
+  }
+  const absl::StatusOr<broker::Message> message = broker::Message::Parse(stored);
+  if (!message.ok() || message->envelope().empty()) return std::nullopt;
+  return amqp10::ShownMessage::Of(
+      broker::ToSections(message->head(), base::BytesChain(message->body())));
+}
 
 std::unique_ptr<StoredMessages> StoredMessages::Open(broker::Broker* broker,
                                                      broker::QueuePointer queue) {

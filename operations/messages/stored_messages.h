@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 
 #include "broker/broker.h"
+#include "formats/amqp10/conversion/shown_message.h"
 #include "formats/amqp10/conversion/to_amqp091.h"
 #include "formats/stream/offset_spec.h"
 #include "queue/inspection.h"
@@ -34,6 +35,10 @@ struct StoredMessage {
   // Exactly one of these two is set.
   std::optional<queue::MessageView> in_queue = {};
   std::optional<InStream> in_stream = {};
+  base::Bytes stored = {};  // In the format of its queue or stream.
+
+  // Returns nothing for a message that has only what `content` shows.
+  std::optional<amqp10::ShownMessage> ShowSections() const;
 };
 
 // What the scans of one request may still read.

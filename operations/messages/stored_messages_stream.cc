@@ -28,7 +28,8 @@ bool VisitChunk(const broker::StreamChunk& chunk, stream::Offset from, const std
     const base::Bytes encoded = base::Bytes::Copy(record->message);
     if (!visit({.content = converter.Convert(encoded, {.default_routing_key = name}),
                 .position = {},
-                .in_stream = {{record->offset, time}}}))
+                .in_stream = {{record->offset, time}},
+                .stored = encoded}))
       return false;
     next = record->offset + 1;
   }

@@ -141,8 +141,11 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     const amqp10::Amqp091Message& content = message.content;
     reply->set_exchange(std::string(content.exchange));
     reply->set_routing_key(std::string(content.routing_key));
-    reply->set_size(content.body.size());
-    reply->set_payload(std::string(content.body.view().substr(0, kPayloadShownMax)));
+    const std::optional<amqp10::ShownMessage> shown = message.ShowSections();
+    const base::Bytes& body = shown ? shown->body : content.body;
+    reply->set_size(body.size());
+    reply->set_payload(std::string(body.view().substr(0, kPayloadShownMax)));
+    if (shown) WriteTable(shown->sections, reply->mutable_sections());
     // If the publisher has sent malformed headers, the rest is shown without them.
     const auto properties = amqp::Properties::Decode(content.properties);
     if (properties.ok())

@@ -15,6 +15,7 @@ import { ask, say } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { headerFacts } from "../parts/headers";
 import { Payload } from "../parts/payload";
+import { sectionFacts } from "../parts/sections";
 import { useNames } from "./queues";
 
 const PAGE = 20;
@@ -24,7 +25,10 @@ function republish(vhost: string, message: Row): Call {
     method: "POST",
     path: api("exchanges", vhost, message.exchange || "amq.default", "publish"),
     body: {
-      properties: message.properties as Json,
+      // The payload of such a message is shown without the encoding that its type announces.
+      properties: (["string", "binary"].includes(message.sections?.body)
+        ? { ...message.properties, type: undefined }
+        : message.properties) as Json,
       routing_key: message.routing_key,
       payload: message.payload,
       payload_encoding: message.payload_encoding,
@@ -71,6 +75,7 @@ function Message({ of, vhost, isSelected, onSelect }: MessageProps) {
               ["Failed deliveries", count(of.delivery_count)],
               ["Priority", count(of.priority)],
               ...headerFacts(of.properties, vhost),
+              ...sectionFacts(of.sections),
             ]}
           />
           <Payload text={of.payload} encoding={of.payload_encoding} />

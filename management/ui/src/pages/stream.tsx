@@ -7,6 +7,7 @@ import { useLive } from "../base/live";
 import { route, setQuery, to } from "../base/route";
 import { Badge, Facts, Fold, Loading, Panel, PeerNames, Problem, Values } from "../parts/bits";
 import { Payload } from "../parts/payload";
+import { sectionFacts } from "../parts/sections";
 import { LocalTable, type Column } from "../parts/table";
 
 export const StreamFacts = ({ queue }: { queue: Row }) => (
@@ -174,6 +175,7 @@ function StreamMessage({ of }: { of: Row }) {
               ["Routing key", of.routing_key],
               ["Properties", <Values of={properties} />],
               ["Headers", <Values of={headers} />],
+              ...sectionFacts(of.sections),
             ]}
           />
           <Payload text={of.payload} encoding={of.payload_encoding} />
