@@ -96,21 +96,27 @@ void Subscription::OnLocated(const absl::StatusOr<LocateResult>& found) {
 }
 
 // A stream without a leader has nothing to read for now.
+// A stream without a leader is not empty, so the question is repeated.
 void Subscription::FindEnd(base::Callback<void()> found) {
   using Located = absl::StatusOr<LocateResult>;
-  auto find_next = [this, found = std::move(found)](const Located& last) mutable {
-    auto compare = [this, last, then = std::move(found)](const Located& next) mutable {
-      const bool has_chunks = last.ok() && next.ok() && last->message < next->message;
-      end_ = has_chunks ? last->chunk.index + 1 : raft::Index();
-      then();
-    };
-    owner_.writer_.AskNow<LocateResult>(LocateCall{stream::NamedOffset::kNext},
-                                        finding_end_.Guard(std::move(compare)));
+  const auto locate = [this](stream::NamedOffset offset, auto then) {
+    owner_.caller_.Ask<LocateResult>(LocateCall{offset}, owner_.caller_.leaderless_max(),
+                                     finding_end_.Guard(std::move(then)));
   };
-  owner_.writer_.CatchUp(finding_end_.Guard([this, then = std::move(find_next)](CaughtUp) mutable {
-    owner_.writer_.AskNow<LocateResult>(LocateCall{stream::NamedOffset::kLast},
-                                        finding_end_.Guard(std::move(then)));
-  }));
+  auto find_next = [this, locate, found = std::move(found)](const Located& last) mutable {
+    locate(stream::NamedOffset::kNext,
+           [this, last, then = std::move(found)](const Located& next) mutable {
+             if (absl::IsUnavailable(last.status()) || absl::IsUnavailable(next.status()))
+               return FindEnd(std::move(then));
+             const bool has_chunks = last.ok() && next.ok() && last->message < next->message;
+             end_ = has_chunks ? last->chunk.index + 1 : raft::Index();
+             then();
+           });
+  };
+  owner_.writer_.CatchUp(
+      finding_end_.Guard([locate, then = std::move(find_next)](CaughtUp) mutable {
+        locate(stream::NamedOffset::kLast, std::move(then));
+      }));
 }
 
 void Subscription::Stop() {
