@@ -117,6 +117,14 @@ uint32_t PublishingLink::WantedCredit() const {
                                                                                        : 0;
 }
 
+// The window of a session with transactions stays open during an alarm. And large messages for the
+// whole credit would stop the other links of the session.
+bool PublishingLink::TakesCreditBack() const {
+  constexpr uint64_t kWaitingBytesOfLinkMax = uint64_t{2} << 20;
+  return waiting_bytes_ > kWaitingBytesOfLinkMax ||
+         (session().connection().has_alarm() && session().HasCoordinator());
+}
+
 void PublishingLink::Work() {
   PublishWaiting();
   SendOutcomes();

@@ -37,10 +37,7 @@ class PublishingLink final : public ReceivingLink, private ChannelPublisher {
   void Work() override;
   void OnStopped() override;
   uint32_t WantedCredit() const override;
-  // The window of such a session stays open.
-  bool TakesCreditBack() const override {
-    return session().connection().has_alarm() && session().HasCoordinator();
-  }
+  bool TakesCreditBack() const override;
   void OnMessage(Delivery delivery) override;
 
   bool IsReady() const {
