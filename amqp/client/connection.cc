@@ -82,7 +82,10 @@ class ConnectionImpl final : public Connection,
         self->session_.TransportFailed(stream.status());
         return;
       }
-      self->StartOver(*std::move(stream));
+      const ConnectionOptions& options = self->options_;
+      self->StartOver(options.wrap_stream ? options.wrap_stream(self->context_, *std::move(stream),
+                                                                options.connection_name)
+                                          : *std::move(stream));
     });
   }
 

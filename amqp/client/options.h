@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -13,11 +14,17 @@
 #include "amqp/table.h"
 #include "base/secret.h"
 
+namespace boost::asio {
+class io_context;
+}
+
 namespace warren::amqp {
 struct Uri;
 }
 
 namespace warren::amqp::client {
+
+class Stream;
 
 enum class Mechanism : uint8_t { kPlain, kAmqplain, kExternal, kAnonymous };
 
@@ -63,6 +70,11 @@ struct ConnectionOptions {
   // IP address must not be contacted. Null: no restriction. They are called on any thread.
   std::function<absl::Status(const std::string& absolute_path)> check_file;
   std::function<absl::Status(const std::string& address)> check_address;
+
+  // If set, the connection uses the result instead of the connected stream.
+  std::function<std::shared_ptr<Stream>(boost::asio::io_context*, std::shared_ptr<Stream>,
+                                        const std::string& connection_name)>
+      wrap_stream;
 
   std::string connection_name;  // Shown by the server's tools; empty for none.
   Table properties;             // Additional client properties.

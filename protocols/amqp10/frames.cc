@@ -32,6 +32,8 @@ constexpr auto kCodeNames = std::to_array<std::pair<Code, std::string_view>>(
      {Code::kDeclare, "declare"},
      {Code::kDischarge, "discharge"},
      {Code::kTransactionalState, "transactional-state"},
+     {Code::kSaslMechanisms, "sasl-mechanisms"},
+     {Code::kSaslOutcome, "sasl-outcome"},
      {Code::kSaslInit, "sasl-init"},
      {Code::kSaslResponse, "sasl-response"}});
 
