@@ -139,7 +139,7 @@ same_hashes() {
 
 links_with_rabbitmq() {
   local suite
-  for suite in federation shovels migration moves moved_consumers held_queues handovers tight_handovers \
+  for suite in federation shovels amqp10 migration moves moved_consumers held_queues handovers tight_handovers \
     quorum_order single_active migration_guide; do
     python3 -m "tests.links.$suite" RabbitMqTest || return 1
   done

@@ -26,6 +26,7 @@
 #include "cluster/catalog/records/refusals.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
+#include "cluster/parameters/shovel.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::broker {
@@ -69,6 +70,14 @@ void SkipQuotas(cluster::Batch* batch, const base::Logger& logger) {
   }
 }
 
+template <typename Command>
+bool PutsAmqp10Shovel(const Command& command) {
+  const auto* const put = std::get_if<cluster::PutParameter>(&command);
+  if (put == nullptr || put->parameter.component != cluster::kShovelComponent) return false;
+  const absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(put->parameter);
+  return keys.ok() && (keys->source.is_amqp10() || keys->destination.is_amqp10());
+}
+
 }  // namespace
 
 cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
@@ -79,6 +88,14 @@ cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
     const auto* const set = std::get_if<cluster::SetVhostLimits>(&command);
     if (set != nullptr && set->limits != cluster::WithoutQuotas(set->limits)) {
       outcome.error = cluster::NeedsUpgrade("the quotas of a vhost");
+      return outcome;
+    }
+  }
+  if (topology()->settings().protocol < replication::kProtocolEnvelopes) {
+    const auto* const batch = std::get_if<cluster::Batch>(&command);
+    if (batch != nullptr ? std::ranges::any_of(batch->steps, PutsAmqp10Shovel<cluster::Step>)
+                         : PutsAmqp10Shovel(command)) {
+      outcome.error = cluster::NeedsUpgrade("a shovel with amqp10");
       return outcome;
     }
   }

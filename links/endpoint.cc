@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/text/text.h"
 #include "broker/ports/link_extensions.h"
+#include "links/amqp10/translating_stream.h"
 
 namespace warren::links {
 namespace {
@@ -56,6 +57,8 @@ absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number) {
   } else if (!uri.parameters.contains("heartbeat")) {
     target.options.heartbeat_seconds = kHeartbeatSeconds;
   }
+  if (endpoint.amqp10 != nullptr)
+    WARREN_RETURN_IF_ERROR(UseAmqp10(uri, *endpoint.amqp10, &target.options));
   target.uri = amqp::WithoutCredentials(text);
   return target;
 }

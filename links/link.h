@@ -17,6 +17,7 @@
 namespace warren::links {
 
 class LinkLogic;
+struct Translation;
 
 // Identifies a link in its cluster.
 struct LinkId {
@@ -61,6 +62,7 @@ struct Endpoint {
   std::string user{};
   bool is_http = false;    // The URIs lead to HTTP servers. Only for destinations.
   std::string moves_to{};  // A queue of this cluster; see broker::kMoveToProperty.
+  std::shared_ptr<const Translation> amqp10{};  // Null if the broker speaks AMQP 0-9-1.
 };
 
 // Base class of the immutable settings that a component passes to its LinkLogic.

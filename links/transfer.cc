@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "links/amqp10/translated_channel.h"
+
 namespace warren::links {
 namespace {
 
@@ -280,7 +282,7 @@ void Transfer::Tick() {
 // consumer of an earlier attempt may still hold messages. A queue of Warren without a majority
 // reports 0 messages, but then it does not count this link's consumer either.
 void Transfer::OnCounted(const client::Reply& queue) {
-  run_->SetBacklog(queue.messages);
+  if (queue.messages != kUnknownMessages) run_->SetBacklog(queue.messages);
   other_consumers_ = queue.consumers - (queue.consumers > 0 && source_.is_consuming() ? 1 : 0);
   const bool is_alone = other_consumers_ == 0 || run_->Now() - created_ > kOldConsumerMax;
   const bool is_empty = queue.messages == 0 && held_.messages == 0 && is_alone &&

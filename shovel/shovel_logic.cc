@@ -14,6 +14,7 @@
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/definitions/table_json.h"
+#include "links/amqp10/translated_channel.h"
 #include "links/forwarder.h"
 #include "shovel/publish_properties.h"
 #include "shovel/queue_length.h"
@@ -206,7 +207,7 @@ void ShovelLogic::StartTransfer(const Reply& queue) {
     transfer_ = std::make_unique<links::Transfer>(
         run_, TransferOptions(), *channel,
         [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
-    run_->SetBacklog(queue.messages);
+    if (queue.messages != links::kUnknownMessages) run_->SetBacklog(queue.messages);
     run_->SetRunning();
     transfer_->Start();
     if (purpose_ == Purpose::kRun) OnWake();
@@ -220,6 +221,12 @@ links::Transfer::Options ShovelLogic::TransferOptions() const {
   options.source.prefetch = keys_.prefetch;
   options.source.delivery_limit = keys_.delivery_limit;
   options.source.has_siblings = keys_.workers > 1;
+  // The other properties belong to the bare message, which would no longer be the publisher's.
+  options.source.keeps_sections =
+      std::ranges::all_of(keys_.publish_properties, [](const auto& each) {
+        return each.key() == "delivery_mode" || each.key() == "priority" ||
+               each.key() == "expiration";
+      });
   options.ack_mode = keys_.ack_mode;
   options.rate_limit = OwnRate();
   options.refused_queue = keys_.refused_queue;
@@ -304,7 +311,7 @@ boost::json::object ShovelLogic::Describe() const {
 
 bool ShovelLogic::Prepare(const client::DeliveryView& message, client::Message* outgoing) {
   const cluster::ShovelEnd& to = keys_.destination;
-  if (to.queue) {
+  if (to.queue && !to.is_amqp10()) {
     outgoing->routing_key = *to.queue;
     // If the queue was deleted, the destination returns the message instead of dropping it.
     outgoing->mandatory = true;
@@ -327,16 +334,25 @@ std::string_view ShovelLogic::PropertiesOf(const client::DeliveryView& message) 
     if (!run_->User(End::kDestination).empty()) properties.user_id.reset();
   }
   Override(publish_properties_, &properties);
-  if (keys_.adds_forward_headers) {
-    if (!properties.headers) properties.headers.emplace();
-    Prepend(kForwardHeader, ForwardHeader(), &*properties.headers);
-  }
-  if (keys_.adds_timestamp_header) {
-    if (!properties.headers) properties.headers.emplace();
-    properties.headers->Set(kTimestampHeader, absl::ToUnixSeconds(run_->WallNow()));
-  }
+  if (keys_.adds_forward_headers || keys_.adds_timestamp_header)
+    AddHeaders(properties.headers ? &*properties.headers : &properties.headers.emplace());
   properties_ = properties.Encode();
   return properties_;
+}
+
+// Headers that begin with x- are annotations in AMQP 1.0.
+void ShovelLogic::AddHeaders(amqp::Table* headers) const {
+  const bool is_amqp10 = keys_.destination.is_amqp10();
+  if (keys_.adds_forward_headers && is_amqp10) {
+    headers->Set("x-opt-shovelled-by", data_->cluster_name);
+    headers->Set("x-opt-shovel-type", data_->type);
+    headers->Set("x-opt-shovel-name", data_->name);
+  } else if (keys_.adds_forward_headers) {
+    Prepend(kForwardHeader, ForwardHeader(), headers);
+  }
+  if (!keys_.adds_timestamp_header) return;
+  is_amqp10 ? headers->Set("x-opt-shovelled-timestamp", absl::ToUnixMillis(run_->WallNow()))
+            : headers->Set(kTimestampHeader, absl::ToUnixSeconds(run_->WallNow()));
 }
 
 bool ShovelLogic::ChangesProperties(const amqp::PropertiesView& properties) const {

@@ -79,6 +79,7 @@ class ShovelLogic final : public links::LinkLogic {
 
   bool Prepare(const amqp::client::DeliveryView& message, amqp::client::Message* outgoing);
   std::string_view PropertiesOf(const amqp::client::DeliveryView& message);
+  void AddHeaders(amqp::Table* headers) const;
   bool ChangesProperties(const amqp::PropertiesView& properties) const;
   amqp::Table ForwardHeader() const;
 

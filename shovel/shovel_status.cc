@@ -22,7 +22,7 @@ void PutEnd(const std::string& prefix, const cluster::ShovelEnd& end, const std:
             json::object* row) {
   (*row)[prefix + "_uri"] = Text(uri);
   (*row)[prefix + "_protocol"] = Text(end.protocol);
-  PutText(prefix + "_queue", end.queue, row);
+  PutText(prefix + (end.is_amqp10() ? "_address" : "_queue"), end.queue, row);
   PutText(prefix + "_exchange", end.exchange, row);
   PutText(prefix + "_exchange_key", end.exchange_key, row);
 }

@@ -10,6 +10,7 @@
 #include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/shovel.h"
+#include "links/amqp10/translated_channel.h"
 #include "shovel/shovel_logic.h"
 
 namespace warren::shovel {
@@ -49,6 +50,13 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.source = {.uris = shovel.keys.source.uris, .user = shovel.user};
   spec.destination = {.uris = shovel.keys.destination.uris, .user = shovel.user};
   spec.destination.is_http = shovel.keys.destination.protocol == cluster::kHttpProtocol;
+  using links::Translation;
+  if (shovel.keys.source.is_amqp10())
+    spec.source.amqp10 =
+        std::make_shared<Translation>(Translation{.role = Translation::Role::kSource});
+  if (const cluster::ShovelEnd& to = shovel.keys.destination; to.is_amqp10())
+    spec.destination.amqp10 = std::make_shared<Translation>(
+        Translation{Translation::Role::kDestination, *to.queue, shovel.keys.edits});
   spec.reconnect_delay = absl::Seconds(shovel.keys.reconnect_delay_seconds);
   spec.is_node_local = shovel.type == kStatic;
   spec.is_paused = shovel.keys.is_paused;

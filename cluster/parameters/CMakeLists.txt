@@ -3,7 +3,7 @@ warren_library(
   COLD
   SOURCES component.cc configured_shovel.cc json_text.cc link_control.cc parameter_reader.cc shovel.cc upstream.cc
   DEPS
-    warren::amqp warren::base warren::catalog absl::status absl::statusor absl::strings Boost::json)
+    warren::amqp warren::amqp10 warren::base warren::catalog absl::status absl::statusor absl::strings Boost::json)
 
 warren_test(
   NAME parameters_tests

@@ -28,17 +28,51 @@ std::optional<T> Either(std::optional<T> now, std::optional<T> old) {
 
 void ReadProtocol(ParameterReader* reader, std::string_view key, ShovelEnd* end) {
   const bool is_source = key == "src-protocol";
-  end->protocol = (is_source ? reader->OneOf(key, {"amqp091", "local", "amqp10"})
-                             : reader->OneOf(key, {"amqp091", "local", "amqp10", kHttpProtocol}))
-                      .value_or("amqp091");
-  if (end->protocol == "amqp10") {
-    reader->Fail(absl::StrCat(base::Text(key), ": Warren does not support amqp10; use amqp091"));
+  end->protocol =
+      (is_source ? reader->OneOf(key, {"amqp091", "local", kAmqp10Protocol})
+                 : reader->OneOf(key, {"amqp091", "local", kAmqp10Protocol, kHttpProtocol}))
+          .value_or("amqp091");
+}
+
+// `side` is "src" or "dest".
+void ReadAmqp10End(ParameterReader* reader, const std::string& side, ShovelEnd* end) {
+  const size_t own_vhosts = reader->own_vhosts().size();
+  end->uris = base::SecretList(reader->Uris(side + "-uri"));
+  if (reader->own_vhosts().size() > own_vhosts) {
+    reader->Fail(absl::StrCat("'", side,
+                              "-uri' needs a host with amqp10. For this cluster, use the protocol "
+                              "local, which keeps all sections"));
   }
+  end->queue = reader->Name(side + "-address");
+  if (end->queue.value_or("").empty())
+    reader->Fail(absl::StrCat("Must specify '", side, "-address'"));
+  end->queue_arguments = reader->Table(side + "-queue-args");
+  end->is_predeclared = reader->Flag(side + "-predeclared").value_or(false);
+}
+
+amqp10::Edits::Texts ReadTexts(ParameterReader* reader, std::string_view key) {
+  const json::object table = reader->Table(key);
+  ParameterReader fields(key, table);
+  amqp10::Edits::Texts texts;
+  for (const auto& field : table) {
+    const std::string name(field.key());
+    const bool is_valid = key == "dest-properties"
+                              ? amqp10::Edits::IsTextProperty(name)
+                              : key != "dest-message-annotations" || name.starts_with("x-");
+    if (is_valid) texts[name] = fields.Text(name).value_or("");
+  }
+  for (const std::string& error : fields.Errors())
+    reader->Fail(absl::StrCat(base::Text(key), ": ", error));
+  return texts;
 }
 
 ShovelEnd ReadSource(ParameterReader* reader) {
   ShovelEnd source;
   ReadProtocol(reader, "src-protocol", &source);
+  if (source.is_amqp10()) {
+    ReadAmqp10End(reader, "src", &source);
+    return source;
+  }
   source.uris = base::SecretList(reader->Uris("src-uri"));
   source.exchange = reader->Name("src-exchange");
   source.exchange_key = reader->Name("src-exchange-key");
@@ -56,6 +90,10 @@ ShovelEnd ReadSource(ParameterReader* reader) {
 ShovelEnd ReadDestination(ParameterReader* reader) {
   ShovelEnd destination;
   ReadProtocol(reader, "dest-protocol", &destination);
+  if (destination.is_amqp10()) {
+    ReadAmqp10End(reader, "dest", &destination);
+    return destination;
+  }
   const bool is_http = destination.protocol == kHttpProtocol;
   destination.uris =
       base::SecretList(reader->Uris("dest-uri", is_http ? UriKind::kHttp : UriKind::kAmqp));
@@ -124,6 +162,24 @@ std::string ReadOwner(ParameterReader* reader) {
   return absl::StrCat(kind, " '", name, "' in vhost '", vhost, "'");
 }
 
+void ReadChanges(ParameterReader* reader, ShovelKeys* keys) {
+  if (keys->destination.is_amqp10()) {
+    keys->edits = {.properties = ReadTexts(reader, "dest-properties"),
+                   .application_properties = ReadTexts(reader, "dest-application-properties"),
+                   .annotations = ReadTexts(reader, "dest-message-annotations")};
+  } else {
+    json::object old_properties = ReadProperties(reader, "publish-properties");
+    keys->publish_properties = ReadProperties(reader, "dest-publish-properties");
+    if (keys->publish_properties.empty()) keys->publish_properties = std::move(old_properties);
+  }
+  const auto old_headers = reader->Flag("add-forward-headers");
+  keys->adds_forward_headers =
+      Either(reader->Flag("dest-add-forward-headers"), old_headers).value_or(false);
+  const auto old_timestamp = reader->Flag("add-timestamp-header");
+  keys->adds_timestamp_header =
+      Either(reader->Flag("dest-add-timestamp-header"), old_timestamp).value_or(false);
+}
+
 void CheckHttp(const ShovelKeys& keys, ParameterReader* reader) {
   if (keys.destination.protocol != kHttpProtocol) return;
   if (keys.ack_mode != LinkAckMode::kOnConfirm) {
@@ -166,6 +222,8 @@ ShovelKeys ReadShovel(ParameterReader* reader) {
   if (const auto seconds = reader->Number("src-delete-after-duration", 1, kShovelSecondsMax)) {
     keys.delete_after_seconds = std::max(static_cast<uint32_t>(*seconds), kDurationFloorSeconds);
   }
+  if (keys.source.is_amqp10() && keys.delete_after.kind == DeleteAfter::Kind::kQueueLength)
+    reader->Fail("Cannot specify 'src-protocol' amqp10 and 'delete-after' queue-length");
   if (keys.ack_mode == LinkAckMode::kNoAck) {
     if (keys.delete_after.kind == DeleteAfter::Kind::kMessages) {
       reader->Fail("Cannot specify 'no-ack' and numerical 'delete-after'");
@@ -176,15 +234,7 @@ ShovelKeys ReadShovel(ParameterReader* reader) {
   }
 
   keys.destination = ReadDestination(reader);
-  json::object old_properties = ReadProperties(reader, "publish-properties");
-  keys.publish_properties = ReadProperties(reader, "dest-publish-properties");
-  if (keys.publish_properties.empty()) keys.publish_properties = std::move(old_properties);
-  const auto old_headers = reader->Flag("add-forward-headers");
-  keys.adds_forward_headers =
-      Either(reader->Flag("dest-add-forward-headers"), old_headers).value_or(false);
-  const auto old_timestamp = reader->Flag("add-timestamp-header");
-  keys.adds_timestamp_header =
-      Either(reader->Flag("dest-add-timestamp-header"), old_timestamp).value_or(false);
+  ReadChanges(reader, &keys);
   CheckHttp(keys, reader);
   keys.workers = static_cast<uint32_t>(reader->Number("workers", 1, kWorkersMax).value_or(1));
   if (keys.workers > 1 && keys.source.exchange) {

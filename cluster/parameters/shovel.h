@@ -15,6 +15,7 @@
 #include "cluster/catalog/records/records.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/parameter_reader.h"
+#include "formats/amqp10/published.h"
 
 namespace warren::cluster {
 
@@ -34,13 +35,16 @@ struct DeleteAfter {
 
 // ShovelEnd::protocol of a destination that is an HTTP server.
 inline constexpr char kHttpProtocol[] = "http";
+inline constexpr char kAmqp10Protocol[] = "amqp10";
 
 // One end of a shovel. A source has either a queue or an exchange. A destination may have one of
 // them or neither; an HTTP server has neither.
 struct ShovelEnd {
+  bool is_amqp10() const { return protocol == kAmqp10Protocol; }
+
   base::SecretList uris;
   std::string protocol = "amqp091";
-  std::optional<std::string> queue;
+  std::optional<std::string> queue;     // With AMQP 1.0, the address.
   boost::json::object queue_arguments;  // For its declaration, if it does not exist.
   std::optional<std::string> exchange;
   std::optional<std::string> exchange_key;
@@ -70,6 +74,7 @@ struct ShovelKeys {
 
   // Destination
   boost::json::object publish_properties;  // Replace those of each message.
+  amqp10::Edits edits;                     // The same for AMQP 1.0.
   bool adds_forward_headers = false;
   bool adds_timestamp_header = false;
 };

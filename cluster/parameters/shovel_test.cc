@@ -128,6 +128,24 @@ TEST(ShovelParameterTest, TheDestinationCanBeAnHttpServer) {
               HasSubstr("on-confirm"));
 }
 
+TEST(ShovelParameterTest, Amqp10HasAddressesAndItsOwnChanges) {
+  const std::string ends = R"({"src-protocol": "amqp10", "src-uri": "amqp://a", "src-address": "in",
+    "dest-protocol": "amqp10", "dest-uri": "amqp://b", "dest-address": "/queues/out")";
+  const auto keys = ParseShovel(Shovel(ends + R"(, "dest-properties": {"subject": "s"}})"));
+  WARREN_ASSERT_OK(keys);
+  EXPECT_EQ(keys->source.queue, "in");
+  EXPECT_EQ(keys->edits.properties.at("subject"), "s");
+  for (const auto& [more, error] :
+       {std::pair(R"("src-queue": "in")", "src-queue"),
+        {R"("src-uri": "amqp://")", "needs a host"},
+        {R"("dest-address": "")", "Must specify 'dest-address'"},
+        {R"("src-delete-after": "queue-length")", "queue-length"},
+        {R"("dest-publish-properties": {})", "dest-publish-properties"},
+        {R"("dest-properties": {"colour": "red"})", "colour"},
+        {R"("dest-message-annotations": {"a": "b"})", "dest-message-annotations"}})
+    EXPECT_THAT(ErrorsOf(absl::StrCat(ends, ",", more, "}")), HasSubstr(error));
+}
+
 TEST(ShovelParameterTest, WorkersNeedAQueueThatTheyCanShare) {
   const std::string begin = R"({"src-uri": "amqp://", "dest-uri": "amqp://", "workers": 4,)";
   EXPECT_EQ(ParseShovel(Shovel(begin + R"("src-queue": "q"})"))->workers, 4);

@@ -7,6 +7,7 @@
 
 #include "broker/messages/message_position.h"
 #include "broker/ports/link_extensions.h"
+#include "links/amqp10/translated_channel.h"
 #include "links/transfer.h"
 
 namespace warren::links {
@@ -55,8 +56,11 @@ std::shared_ptr<ConnectedRun> ConnectedRun::Start(const LinkPlatform* platform,
 absl::Status ConnectedRun::Resolve(End end) {
   const End side = end == End::kDestination ? End::kDestination : End::kSource;
   const Attempts& attempts = progress_->attempts;
-  absl::StatusOr<Target> target = platform_.resolve(
-      side == End::kSource ? spec_.source : spec_.destination, attempts.uri(side));
+  Endpoint endpoint = side == End::kSource ? spec_.source : spec_.destination;
+  if (end == End::kRefusedQueue && endpoint.amqp10 != nullptr)
+    endpoint.amqp10 =
+        std::make_shared<Translation>(Translation{.role = Translation::Role::kDestination});
+  absl::StatusOr<Target> target = platform_.resolve(endpoint, attempts.uri(side));
   if (!target.ok()) return target.status();
   amqp::client::ConnectionOptions& options = target->options;
   options.open_timeout = attempts.OpenTimeout(side, options.open_timeout);

@@ -7,6 +7,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME shovels
     COMMAND Python3::Interpreter -m tests.links.shovels --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME amqp10_links
+    COMMAND Python3::Interpreter -m tests.links.amqp10 --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME successors
     COMMAND Python3::Interpreter -m tests.links.successors --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
@@ -25,7 +28,7 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     COMMAND Python3::Interpreter -m tests.links.moved_streams --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(moved_streams PROPERTIES TIMEOUT 600 LABELS scenarios)
-  set_tests_properties(federation shovels successors migration PROPERTIES TIMEOUT 600 LABELS scenarios)
+  set_tests_properties(federation shovels amqp10_links successors migration PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME moved_subscribers
     COMMAND Python3::Interpreter -m tests.links.moved_subscribers --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

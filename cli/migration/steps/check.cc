@@ -238,7 +238,10 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
       findings->Add(kWorks, subject, "");
     } else if (protocol == "AMQP 1-0") {
       findings->Add(kDiffers, subject,
-                    "waiting messages move as messages of AMQP 0-9-1; see docs/amqp-1.0.md");
+                    "waiting messages move with AMQP 0-9-1. They lose subject, to, group-sequence, "
+                    "reply-to-group-id, absolute-expiry-time, the footer, "
+                    "the milliseconds of creation-time, and the types of their ids and of a body "
+                    "that is not binary. To keep these, let consumers empty the queues first");
     } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ") ||
                protocol == "stream") {
       findings->Add(kWorks, subject, "enable its plugin in Warren");

@@ -13,7 +13,7 @@ import { FLOW_COLUMNS, LinkState } from "./links";
 import { firstVhost, useVhosts, VhostChoice } from "./queues";
 
 function End({ of, side }: { of: Row; side: "src" | "dest" }) {
-  const queue = of[`${side}_queue`];
+  const queue = of[`${side}_queue`] ?? of[`${side}_address`];
   const exchange = of[`${side}_exchange`];
   return (
     <>
@@ -133,6 +133,8 @@ const SETTINGS: Suggestion[] = [
   { name: "src-exchange-key", kind: "text", hint: "routing key of this binding" },
   { name: "dest-exchange", kind: "text", hint: "instead of a destination queue: the exchange to publish to" },
   { name: "dest-exchange-key", kind: "text", hint: "routing key instead of the key of each message" },
+  { name: "src-protocol", kind: "text", hint: "amqp10: the source queue is an address of AMQP 1.0" },
+  { name: "dest-protocol", kind: "text", hint: "amqp10: the destination queue is an address of AMQP 1.0" },
   { name: "src-prefetch-count", kind: "number", hint: "maximum number of unacked messages" },
   { name: "ack-mode", kind: "text", hint: "on-confirm, on-publish or no-ack" },
   { name: "reconnect-delay", kind: "number", hint: "seconds between attempts to connect" },
@@ -163,8 +165,10 @@ function AddShovel() {
       "src-delete-after": values.end,
       ...toObject(values.entries),
     };
-    if (values.source) value["src-queue"] = values.source;
-    if (values.target) value["dest-queue"] = values.target;
+    if (values.source)
+      value[value["src-protocol"] === "amqp10" ? "src-address" : "src-queue"] = values.source;
+    if (values.target)
+      value[value["dest-protocol"] === "amqp10" ? "dest-address" : "dest-queue"] = values.target;
     if (values.rate) value["rate-limit"] = Number(values.rate);
     return {
       method: "PUT",

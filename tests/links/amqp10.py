@@ -1,0 +1,136 @@
+"""Links and AMQP 1.0: shovels that use the protocol, and its messages in other links."""
+
+import contextlib
+import json
+
+from tests.harness import amqp10, runner
+from tests.harness.amqp.wire import Value
+from tests.harness.amqp10 import BARE, MESSAGE
+from tests.harness.waiting import await_that
+from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
+from tests.links.shovels import LAST, ShovelTest, numbers
+
+FROM = {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}
+TO = {"dest_protocol": "amqp10", "dest_queue": None, "dest_address": "/queues/out"}
+
+
+class Amqp10Test(ShovelTest):
+    def connect(self, broker):
+        return self.enterContext(contextlib.closing(amqp10.Client(broker)))
+
+    def assert_arrives(self, source, address, destination, queue="out"):
+        self.assertEqual(self.connect(source).send(address, MESSAGE), amqp10.ACCEPTED)
+        received = self.connect(destination).receive(f"/queues/{queue}")
+        self.assertEqual(received[-len(BARE):], BARE)
+        sections = dict(amqp10.decode_all(received[:-len(BARE)]))
+        self.assertEqual((sections[amqp10.MESSAGE_HEADER][0], sections[amqp10.ANNOTATIONS]["x-a"]), (True, True))
+        return sections[amqp10.ANNOTATIONS]
+
+
+class PairTest(Amqp10Test):
+    def setUp(self):
+        self.home, self.far = one_node(self.enterContext, "near", management=True), one_node(self.enterContext, "far")
+        self.queue(self.home.default_client, "in", queue_type="quorum")
+        self.queue(self.far.default_client, "out", queue_type="quorum")
+
+    def test_shovels_of_each_protocol_keep_the_bytes(self):
+        for keys in ({}, FROM, TO, FROM | TO):
+            with self.subTest(keys):
+                self.shovel(self.home.uri, self.far.uri, dest_add_forward_headers=True, **keys)
+                self.await_status(state="running")
+                annotations = self.assert_arrives(self.home, "/queues/in", self.far)
+                self.assertIn("x-opt-shovelled-by" if "dest_address" in keys else "x-shovelled", annotations)
+                await_that(lambda: self.home.rows("list_queues", "messages") == [{"messages": 0}], "it is acknowledged")
+        (row,) = self.home.api("GET", "/shovels")[1]
+        self.assertEqual((row["src_protocol"], row["src_address"], row["dest_address"]), ("amqp10", "/queues/in", "/queues/out"))
+
+    def test_federation_keeps_the_bytes(self):
+        for node in (self.home, self.far):
+            self.exchange(node.default_client)
+        self.queue(self.far.default_client, "in")
+        self.queue(self.far.default_client, "bound", exchange="x")
+        self.far.ctl("set_parameter", "federation-upstream", "near", json.dumps({"uri": self.home.uri}))
+        self.far.ctl("set_policy", "federated", "^(x|in)$", '{"federation-upstream": "near"}')
+        await_that(lambda: self.home.rows("list_bindings", "source_name").count({"source_name": "x"}), "x is bound")
+        self.assert_arrives(self.home, "/exchanges/x/key", self.far, "bound")
+        self.assert_arrives(self.home, "/queues/in", self.far, "in")
+
+    def test_a_shovel_sets_fields_and_ends_after_its_messages(self):
+        self.publish(self.home, "in", numbers(5), **{"message-id": "kept"})
+        self.shovel(self.home.uri, self.far.uri, **FROM, **TO, src_delete_after=3, dest_properties={"subject": "s"},
+                    dest_application_properties={"a": "b"}, dest_message_annotations={"x-c": "d"})
+        await_that(lambda: self.length(self.far.default_client, "out") == 3 and self.status() is None, "the shovel has ended")
+        sections = dict(amqp10.decode_all(self.connect(self.far).receive("/queues/out")))
+        self.assertEqual((sections[amqp10.PROPERTIES][0], sections[amqp10.PROPERTIES][3], sections[amqp10.DATA]), ("kept", "s", b"0"))
+        self.assertEqual((sections[amqp10.APPLICATION_PROPERTIES], sections[amqp10.ANNOTATIONS]["x-c"]), ({"a": "b"}, "d"))
+        self.assertEqual(self.length(self.home.default_client, "in"), 2)
+
+    def test_no_message_is_lost_while_the_destination_is_full_unbound_deleted_or_killed(self):
+        client = self.far.default_client
+        self.exchange(client)
+        self.publish(self.home, "in", [*numbers(300), LAST])
+        self.shovel(self.home.uri, self.far.uri, **FROM, **TO | {"dest_address": "/exchanges/x/key"})
+        self.await_status(termination_reason="no queue is bound")
+        self.far.ctl("set_policy", "full", "^out$", '{"max-length": 10, "overflow": "reject-publish"}')
+        self.queue(client, "out", "x", queue_type="quorum")
+        self.await_status(termination_reason="the queue is full")
+        self.far.kill()
+        self.far.start()
+        self.far.ctl("clear_policy", "full")
+        await_that(lambda: self.home.rows("list_queues", "messages") == [{"messages": 0}], "all messages are moved")
+        self.publish(self.far, "out", [LAST])
+        self.assertEqual(set(self.bodies(self.far, "out") + self.bodies(self.far, "out")), set(numbers(300)))
+        self.shovel(self.home.uri, self.far.uri, **FROM, **TO)
+        self.await_status(state="running")
+        self.far.client().ask("queue.delete", {"queue": "out"})
+        self.publish(self.home, "in", [b"again"])
+        await_that(lambda: self.far.rows("list_queues", "name", "messages") == [{"name": "out", "messages": 1}], "it is declared again")
+
+    def test_a_message_that_is_too_large_is_set_aside(self):
+        small = one_node(self.enterContext, "small", {"max_message_size": "1000"})
+        self.queue(self.home.default_client, "refused")
+        self.publish(self.home, "in", [b"first", bytes(2000), b"second", LAST])
+        self.shovel(self.home.uri, small.uri, **FROM, **TO, refused_queue="/queues/refused")
+        await_that(lambda: small.rows("list_queues", "messages") == [{"messages": 3}], "the others are moved")
+        self.assertEqual(self.get(self.home.default_client, "refused").body, bytes(2000))
+
+    def test_a_password_is_shown_nowhere(self):
+        self.shovel(self.home.uri, f"amqp://ann:canary@127.0.0.1:{self.far.port}", **FROM, **TO)
+        self.await_status(termination_reason="refused the login")
+        shown = [self.home.log(), self.far.log(), self.home.ctl("shovel_status"), self.home.api("GET", "/shovels")]
+        self.assertNotIn("canary", str(shown))
+
+
+class RabbitMqTest(Amqp10Test):
+    only_if_named = WITH_RABBITMQ
+
+    def test_shovels_of_both_brokers_move_messages_in_both_directions(self):
+        def shovels(rabbit):
+            uris = {"pull": (self.home.uri, rabbit.uri), "push": (rabbit.uri, self.home.uri)}
+            return {"queues": [{"vhost": "/", "name": name, "durable": True, "auto_delete": False, "arguments": {}} for name in uris],
+                    "parameters": [{"vhost": "/", "component": "shovel", "name": name, "value": {
+                        "src-protocol": "amqp10", "src-uri": source, "src-address": f"/queues/{name}", "reconnect-delay": 1,
+                        "dest-protocol": "amqp10", "dest-uri": destination, "dest-address": f"/queues/{name}"}}
+                                   for name, (source, destination) in uris.items()]}
+
+        self.home = one_node(self.enterContext, "warren")
+        for name in ("pull", "push"):
+            self.queue(self.home.default_client, name)
+        rabbit = start_rabbitmq(self.enterContext, shovels)
+        if rabbit.installation.version.startswith("3."):
+            self.skipTest("AMQP 1.0 needs RabbitMQ 4")
+        for source, destination, queue in ((self.home, rabbit, "pull"), (rabbit, self.home, "push")):
+            self.publish(source, queue, [*numbers(1000), LAST])
+            self.assertEqual(self.bodies(destination, queue), numbers(1000))
+            self.shovel(source.uri, destination.uri, **FROM, **TO, src_queue_args={"x-queue-type": "quorum"})
+            self.await_status(state="running")
+            self.publish(source, "in", [*numbers(1000, 100), LAST], headers={"n": Value("I", 1)})
+            received = self.receive(destination, "out")
+            self.assertEqual([each.body for each in received], numbers(1000, 100))
+            self.assertEqual(received[0].properties["headers"]["n"].data, 1)
+            self.assertEqual(self.connect(source).send("/queues/in", MESSAGE), amqp10.ACCEPTED)
+            self.assertEqual(self.connect(destination).receive("/queues/out")[-len(BARE):], BARE)
+
+
+if __name__ == "__main__":
+    runner.main()
