@@ -49,18 +49,18 @@ class LoadTool:
         lines = _output([programs.path("warren-librabbitmq-perf"), *arguments], timeout).splitlines()
         return {name: (float(value), unit) for name, value, unit in map(str.split, lines)}
 
-    def hold_idle(self, uri, count, seconds):
+    def hold_idle(self, uri, count, seconds, *arguments):
         """Opens idle connections. Returns an IdleConnections object, to be used in a with
         statement."""
-        return IdleConnections(self.program, uri, count, seconds)
+        return IdleConnections(self.program, uri, count, seconds, arguments)
 
 
 class IdleConnections:
     """A load tool that keeps connections open during the with statement."""
 
-    def __init__(self, program, uri, count, seconds):
+    def __init__(self, program, uri, count, seconds, arguments):
         self._command = [program, "-h", uri, "-x", "0", "-y", "0", "--idle-connections", str(count),
-                         "-z", str(seconds), "--quiet"]
+                         "-z", str(seconds), "--quiet", *arguments]
         self._process = None
 
     def __enter__(self):

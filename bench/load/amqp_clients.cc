@@ -1,5 +1,6 @@
 #include "bench/load/amqp_clients.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "amqp/properties.h"
@@ -10,9 +11,10 @@ namespace {
 constexpr uint64_t kPublishedTogether = 16;  // Messages for each reading of the clock.
 constexpr size_t kPendingMax = 10'000;       // For a slow consumer without a prefetch.
 
-std::string EncodeProperties(const Options& options) {
+std::string EncodeProperties(const Options& options, int32_t number) {
   amqp::Properties properties;
   if (options.persistent) properties.delivery_mode = amqp::kPersistent;
+  if (options.header_values > 0) properties.headers = amqp::Table{{"n", number}};
   return properties.Encode();
 }
 
@@ -25,14 +27,17 @@ AmqpProducer::AmqpProducer(const Options* options, const Place& place,
       connection_(std::move(connection)),
       channel_(std::move(channel)),
       body_(options->size, 'x') {
-  const std::string properties = EncodeProperties(*options);
-  absl::StatusOr<amqp::client::PublishTemplate> message =
-      amqp::client::PublishTemplate::Make({.exchange = place.exchange,
-                                           .routing_key = place.routing_key,
-                                           .mandatory = options->mandatory,
-                                           .properties = properties});
-  // The names are valid, because they were declared before.
-  if (message.ok()) message_ = *std::move(message);
+  messages_.resize(std::max(options->header_values, 1U));
+  for (size_t i = 0; i < messages_.size(); ++i) {
+    const std::string properties = EncodeProperties(*options, static_cast<int32_t>(i));
+    absl::StatusOr<amqp::client::PublishTemplate> message =
+        amqp::client::PublishTemplate::Make({.exchange = place.exchange,
+                                             .routing_key = place.routing_key,
+                                             .mandatory = options->mandatory,
+                                             .properties = properties});
+    // The names are valid, because they were declared before.
+    if (message.ok()) messages_[i] = *std::move(message);
+  }
   channel_->OnConfirm([this](amqp::client::ConfirmRange range) {
     OnConfirm(range);
     Pump();
@@ -48,7 +53,8 @@ bool AmqpProducer::CanPublish() const {
 uint64_t AmqpProducer::Publish(Stamp stamp, uint64_t count) {
   for (uint64_t published = 0; published < count; ++published, ++stamp.sequence) {
     WriteStamp(stamp, body_.data(), body_.size());
-    if (!channel_->Publish(message_, body_).ok()) return published;
+    if (!channel_->Publish(messages_[stamp.sequence % messages_.size()], body_).ok())
+      return published;
   }
   return count;
 }

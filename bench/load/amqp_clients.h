@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "amqp/client/channel.h"
 #include "amqp/client/connection.h"
@@ -25,7 +26,7 @@ class AmqpProducer final : public Producer {
 
   const std::shared_ptr<amqp::client::Connection> connection_;
   const std::shared_ptr<amqp::client::Channel> channel_;
-  amqp::client::PublishTemplate message_;
+  std::vector<amqp::client::PublishTemplate> messages_;  // Used in turn.
   std::string body_;
 };
 

@@ -117,6 +117,8 @@ asio::awaitable<absl::Status> LoadRun::Prepare() {
   if (options_.producers + options_.consumers > 0) {
     WARREN_CO_RETURN_IF_ERROR(co_await OpenControl());
   }
+  if (options_.idle_connections > 0 && options_.has_amqp10_producers)
+    WARREN_CO_RETURN_IF_ERROR(co_await DeclareIdleQueue());
   co_return co_await OpenWorkers();
 }
 
@@ -131,6 +133,17 @@ asio::awaitable<absl::Status> LoadRun::OpenControl() {
   WARREN_CO_ASSIGN_OR_RETURN(control_, co_await co::Open(&context_, std::move(server)));
   if (options_.predeclared) co_return absl::OkStatus();
   co_return co_await DeclareTopology(control_, &options_, &plan_, &declared_queues_);
+}
+
+asio::awaitable<absl::Status> LoadRun::DeclareIdleQueue() {
+  WARREN_CO_ASSIGN_OR_RETURN(const co::ConnectionPtr connection,
+                             co_await co::Open(&context_, servers_.front()));
+  WARREN_CO_ASSIGN_OR_RETURN(const co::ChannelPtr channel, co_await co::OpenChannel(connection));
+  amqp::client::QueueSpec queue(options_.IdleQueue());
+  queue.auto_delete = true;
+  const absl::Status declared = (co_await co::DeclareQueue(channel, std::move(queue))).status();
+  co_await co::Close(connection);
+  co_return declared;
 }
 
 asio::awaitable<absl::Status> LoadRun::OpenWorkers() {

@@ -49,6 +49,7 @@ class LoadRun {
   boost::asio::awaitable<void> Flow();
   boost::asio::awaitable<absl::Status> Prepare();
   boost::asio::awaitable<absl::Status> OpenControl();
+  boost::asio::awaitable<absl::Status> DeclareIdleQueue();
   boost::asio::awaitable<absl::Status> OpenWorkers();
   boost::asio::awaitable<absl::Status> OpenIdle();
   boost::asio::awaitable<void> Measure();

@@ -13,6 +13,8 @@
 #include "bench/load/amqp_clients.h"
 #include "bench/load/clock.h"
 #include "bench/load/topology.h"
+#include "links/amqp10/translating_stream.h"
+#include "protocols/amqp10/address.h"
 
 namespace warren::load {
 namespace {
@@ -113,7 +115,15 @@ Consumer::Place Worker::ConsumerPlace(size_t planned) const {
 
 asio::awaitable<absl::StatusOr<Worker::ConnectionPtr>> Worker::Connect(uint32_t number,
                                                                        std::string role) {
-  const ConnectionOptions server = ServerOf(number, role);
+  ConnectionOptions server = ServerOf(number, role);
+  if (role == "consumer" ? options_->has_amqp10_consumers : options_->has_amqp10_producers) {
+    using Role = links::Translation::Role;
+    const amqp::Uri uri = *amqp::ParseUri(options_->uris[number % options_->uris.size()]);
+    // A destination attaches its link without a message.
+    const links::Translation translation{.role = role == "idle" ? Role::kDestination
+                                                                : Role::kRabbitMqClient};
+    WARREN_CO_RETURN_IF_ERROR(links::UseAmqp10(uri, translation, &server));
+  }
   absl::StatusOr<ConnectionPtr> connection = co_await co::Open(&context_, server);
   if (!connection.ok()) {
     co_return absl::Status(connection.status().code(), absl::StrCat(server.connection_name, ": ",
@@ -146,7 +156,17 @@ asio::awaitable<absl::Status> Worker::OpenIdleOne(uint32_t number) {
   if (options_->protocol == Protocol::kStream) {
     co_return (co_await ConnectStream(number, "idle")).status();
   }
-  co_return (co_await Connect(number, "idle")).status();
+  WARREN_CO_ASSIGN_OR_RETURN(const ConnectionPtr connection, co_await Connect(number, "idle"));
+  if (!options_->has_amqp10_producers) co_return absl::OkStatus();
+  WARREN_CO_ASSIGN_OR_RETURN(const co::ChannelPtr channel, co_await co::OpenChannel(connection));
+  amqp::client::QueueSpec queue(links::frames::Address::OfQueue(options_->IdleQueue()));
+  queue.passive = true;
+  WARREN_CO_RETURN_IF_ERROR((co_await co::DeclareQueue(channel, queue)).status());
+  idle_channels_.push_back(channel);
+  amqp::client::ConsumeSpec consumer(queue.name);
+  co_return (
+      co_await co::Consume(channel, std::move(consumer), [](const amqp::client::DeliveryView&) {}))
+      .status();
 }
 
 asio::awaitable<absl::Status> Worker::OpenIdle(uint32_t count) {

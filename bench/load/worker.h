@@ -104,6 +104,7 @@ class Worker {
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   ThreadStats stats_;
   std::vector<ConnectionPtr> connections_;
+  std::vector<std::shared_ptr<amqp::client::Channel>> idle_channels_;
   std::vector<StreamConnection::Ptr> stream_connections_;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;

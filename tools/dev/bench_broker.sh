@@ -1,6 +1,7 @@
-# ./dev bench broker, cluster, streams, links, standby, management, access and quotas. May install RabbitMQ. Sourced by ./dev.
+# ./dev bench broker, cluster, streams, amqp10, links, standby, management, access and quotas. May install RabbitMQ.
+# Sourced by ./dev.
 
-# bench_broker broker|cluster|streams|links|standby|management|access|quotas ARGUMENTS...
+# bench_broker broker|cluster|streams|amqp10|links|standby|management|access|quotas ARGUMENTS...
 bench_broker() {
   local module=bench.$1.compare
   if [[ ! -e $root/bench/$1/compare.py ]]; then module=bench.$1.measure; fi

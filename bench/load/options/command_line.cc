@@ -97,6 +97,9 @@ void AddLoad(CLI::App* app, Options* options, RawOptions* raw) {
   app->add_option("--idle-connections", options->idle_connections,
                   "Number of additional idle connections");
   app->add_option("--threads", options->threads, "Threads")->capture_default_str();
+  app->add_option("--header-values", options->header_values,
+                  "Give messages the header n, with this many values in turn")
+      ->check(CLI::Range(0, 10'000));
   app->add_option("-s,--size", options->size, "Message size in bytes")->capture_default_str();
   app->add_option("-r,--rate", options->rate, "Messages per second for each producer");
   app->add_option("-R,--consumer-rate", options->consumer_rate,
@@ -176,6 +179,10 @@ void AddConnections(CLI::App* app, Options* options, RawOptions* raw) {
                   "amqp://guest:guest@127.0.0.1:5672/)");
   app->add_option("--uris", raw->uris,
                   "Several URIs, separated by commas, which connections use in turn (-H)");
+  app->add_option("--protocol", raw->protocol, "For amqp[s]://: amqp091 (default) or amqp10")
+      ->check(CLI::IsMember({"amqp091", "amqp10"}));
+  app->add_option("--consumer-protocol", raw->consumer_protocol, "If consumers use the other one")
+      ->check(CLI::IsMember({"amqp091", "amqp10"}));
   app->add_option("-b,--heartbeat", options->heartbeat_seconds, "Seconds")->capture_default_str();
   app->add_option("--frame-max", options->frame_max, "Maximum frame size (-M)")
       ->capture_default_str();

@@ -86,7 +86,15 @@ bool MayDrop(const Options& options) {
 
 absl::Status SetProtocol(const RawOptions& raw, Options* options) {
   const auto has_stream_scheme = [](const std::string& uri) { return AsAmqpUri(uri).has_value(); };
+  options->has_amqp10_producers = raw.protocol == "amqp10";
+  options->has_amqp10_consumers =
+      (raw.consumer_protocol.empty() ? raw.protocol : raw.consumer_protocol) == "amqp10";
+  const bool has_amqp10 = options->has_amqp10_producers || options->has_amqp10_consumers;
+  if (has_amqp10 && (options->sink || options->mandatory))
+    return absl::InvalidArgumentError("--sink and --flag mandatory do not apply to amqp10");
   if (std::ranges::none_of(options->uris, has_stream_scheme)) return absl::OkStatus();
+  if (has_amqp10 || options->header_values > 0)
+    return absl::InvalidArgumentError("--protocol and --header-values need a URI with amqp[s]://");
   if (!std::ranges::all_of(options->uris, has_stream_scheme)) {
     return absl::InvalidArgumentError("all URIs must have the same protocol");
   }

@@ -27,6 +27,9 @@ struct Options {
   // The servers. Connections use them in turn.
   std::vector<std::string> uris = {"amqp://guest:guest@127.0.0.1:5672/"};
   Protocol protocol = Protocol::kAmqp;  // Follows from the scheme of the URIs.
+  // With Protocol::kAmqp: who uses AMQP 1.0. Idle connections do what producers do.
+  bool has_amqp10_producers = false;
+  bool has_amqp10_consumers = false;
   std::string id;  // The id of the run. Used for the names of connections and the default queue.
 
   uint32_t producers = 1;
@@ -58,6 +61,7 @@ struct Options {
   uint32_t confirm = 0;      // Maximum number of unconfirmed messages; 0: no confirms.
   absl::Duration confirm_timeout = absl::Seconds(30);
   bool persistent = false;
+  uint32_t header_values = 0;  // If not 0, the header "n" is the message's number modulo this.
   bool mandatory = false;
   bool auto_ack = false;
   uint32_t prefetch = 0;  // 0: no limit. With manual acks, use about 1,000 to limit the memory.
@@ -90,6 +94,7 @@ struct Options {
   bool quiet = false;              // Print only the summary.
 
   std::vector<std::string> Queues() const;
+  std::string IdleQueue() const { return "perf." + id + ".idle"; }  // For links without traffic.
   std::string RoutingKeyOf(const std::string& queue_name) const;
   bool IsDurable() const { return durable.value_or(persistent || quorum || stream_queue); }
 };

@@ -189,6 +189,17 @@ TEST(LoadOptionsTest, TheSchemeSelectsTheStreamProtocol) {
   EXPECT_EQ(AsAmqpUri(options.uris.front()), "amqps://u:p@h");
 }
 
+TEST(LoadOptionsTest, ConsumersMayUseAnotherProtocolThanProducers) {
+  WARREN_ASSERT_OK_AND_ASSIGN(const Options both, Parse({"--protocol", "amqp10"}));
+  EXPECT_TRUE(both.has_amqp10_producers && both.has_amqp10_consumers);
+  WARREN_ASSERT_OK_AND_ASSIGN(const Options mixed,
+                              Parse({"--protocol", "amqp10", "--consumer-protocol", "amqp091"}));
+  EXPECT_TRUE(mixed.has_amqp10_producers && !mixed.has_amqp10_consumers);
+  EXPECT_FALSE(Parse({"--protocol", "mqtt"}).ok());
+  EXPECT_FALSE(Parse({"--protocol", "amqp10", "--sink"}).ok());
+  EXPECT_FALSE(Parse({"--protocol", "amqp10", "-h", "rabbitmq-stream://a"}).ok());
+}
+
 TEST(LoadOptionsTest, OptionsThatDoNotFitStreamsAreRefused) {
   const auto refusal = [](const char* text) {
     return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(text));

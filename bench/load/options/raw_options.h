@@ -13,7 +13,7 @@ namespace warren::load {
 struct RawOptions {
   std::string uri, uris, time, drain, idle_after, interval, confirm_timeout, consumer_latency;
   std::string queue_args, consumer_args, exit_when, type, auto_delete, durable, routing_key;
-  std::string stream_offset;
+  std::string stream_offset, protocol, consumer_protocol;
   std::vector<std::string> flags;
   bool has_routing_key = false;  // Needed because an empty key is valid.
 };
