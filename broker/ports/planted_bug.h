@@ -19,11 +19,15 @@ enum class PlantedBug : uint8_t {
   kPermissionsCheckedOnce,     // The first result of a permission check is used forever.
   kMirroredQueueEndsWithNode,  // A non-durable mirrored queue is deleted while its home is down.
   kNewTypeLimitsDeliveries,    // A queue that becomes a quorum queue gets the default limit.
-  kStreamConfirmedEarly,       // A stream's leader confirms a batch before it is committed.
-  kStreamRetryStoredTwice,     // A new leader of a stream does not know the batches of the old one.
-  kStreamOffsetsReused,        // A new leader of a stream begins at the offset of the last chunk.
-  kStreamChunkSkipped,         // A reader that waits for new chunks misses the first of several.
-  kStreamRetentionEarly,       // Retention deletes a segment that is partly within the limits.
+  kCreditIgnoresCount,  // AMQP 1.0: messages on their way to the client use none of its new credit.
+  kWindowIgnoredByParts,    // AMQP 1.0: only the first frame of a message waits for the window.
+  kEmptyQueueKeepsDrain,    // AMQP 1.0: a drain is answered only when its credit is used up.
+  kRefusedIsAccepted,       // AMQP 1.0: a message that a queue has not stored is `accepted`.
+  kStreamConfirmedEarly,    // A stream's leader confirms a batch before it is committed.
+  kStreamRetryStoredTwice,  // A new leader of a stream does not know the batches of the old one.
+  kStreamOffsetsReused,     // A new leader of a stream begins at the offset of the last chunk.
+  kStreamChunkSkipped,      // A reader that waits for new chunks misses the first of several.
+  kStreamRetentionEarly,    // Retention deletes a segment that is partly within the limits.
   // Only CutOffMemberTest shows this one.
   kStreamCutOffMemberStays,  // An active consumer keeps its turn while its node is cut off.
   // Only real processes show the following bugs: see server/node/planted_bug.h.
@@ -32,7 +36,7 @@ enum class PlantedBug : uint8_t {
   kSlowerWithAge,        // Each of these checks blocks its shard 3 ms longer than the one before.
 };
 // The bugs that the simulator must find.
-inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 17> kPlantedBugNames = {
     "none",
     "binding-lost-in-failover",
     "confirm-before-all-queues",
@@ -41,6 +45,10 @@ inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
     "permissions-checked-once",
     "mirrored-queue-ends-with-node",
     "new-type-limits-deliveries",
+    "credit-ignores-count",
+    "window-ignored-by-parts",
+    "empty-queue-keeps-drain",
+    "refused-is-accepted",
     "stream-confirmed-early",
     "stream-retry-stored-twice",
     "stream-offsets-reused",

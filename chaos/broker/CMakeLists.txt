@@ -1,6 +1,7 @@
 warren_library(
   NAME broker_sim
   SOURCES
+    amqp10_user.cc
     amqp_client.cc
     binder.cc
     broker_process.cc
@@ -23,7 +24,7 @@ warren_library(
   DEPS
     warren::amqp
     warren::late_backend
-    warren::amqp091 warren::broker
+    warren::amqp091 warren::amqp10_protocol warren::links_amqp10 warren::broker
     warren::catalog
     warren::node_sim
     warren::partitions

@@ -14,7 +14,6 @@
 #include "amqp/methods.h"
 #include "amqp/properties.h"
 #include "chaos/broker/broker_process.h"
-#include "chaos/broker/client_end.h"
 
 namespace warren::broker_sim {
 

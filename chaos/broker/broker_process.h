@@ -15,13 +15,24 @@
 #include "broker/broker_core.h"
 #include "broker/partition_handler.h"
 #include "broker/settings/bootstrap.h"
-#include "chaos/broker/client_end.h"
 #include "chaos/broker/setup.h"
 #include "chaos/nodes/node.h"
-#include "protocols/amqp091/connection.h"
+#include "protocols/socket_client.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker_sim {
+
+// The client's end of a connection.
+class ClientEnd {
+ public:
+  virtual ~ClientEnd() = default;
+  virtual void OnBytes(std::string_view bytes) = 0;
+  // The node has closed the connection, or its process has ended. No further calls follow.
+  virtual void OnClosed() = 0;
+};
+
+// A node's reference to its client. The pointer is null after the client has closed the connection.
+using ClientHandle = std::shared_ptr<ClientEnd*>;
 
 using SocketId = uint64_t;  // Unique within a process; 0: none.
 
@@ -64,7 +75,8 @@ class BrokerProcess final : public replication::ShardedNode {
 
   // ---- For clients. Sent bytes arrive after a delay, in order.
 
-  SocketId Connect(ClientHandle client);
+  enum class Speaks : bool { kAmqp091, kAmqp10 };
+  SocketId Connect(ClientHandle client, Speaks speaks = Speaks::kAmqp091);
   void Send(SocketId socket, std::string bytes);
   void Disconnect(SocketId socket);
 
@@ -85,10 +97,9 @@ class BrokerProcess final : public replication::ShardedNode {
     SocketId id = 0;
     ShardNo shard = 0;
     ClientHandle client;
-    Time next_at_node;    // Earliest arrival time of the next bytes.
-    Time next_at_client;  // The same for the other direction.
-    std::unique_ptr<broker::amqp091::Connection>
-        connection;      // Null until the client's request arrives.
+    Time next_at_node;                                 // Earliest arrival time of the next bytes.
+    Time next_at_client;                               // The same for the other direction.
+    std::unique_ptr<broker::SocketClient> connection;  // Null until the client's request arrives.
     std::string unread;  // Bytes that the connection has not read yet.
     uint64_t timer = 0;  // Number of the last timer; others are ignored.
   };

@@ -137,6 +137,7 @@ BrokerSetup DrawSetup(uint64_t seed) {
     setup.chaos += Seconds(6);  // The nodes need five seconds to notice it.
   }
   setup.has_mirrors = rng.OneIn(2);
+  setup.has_amqp10 = rng.OneIn(3);
   return setup;
 }
 
@@ -151,6 +152,7 @@ std::string Describe(const BrokerSetup& setup) {
   }
   if (setup.drift_ppm_max != 0) text += " clocks drift,";
   if (setup.move_every != Duration(0)) text += " queues move,";
+  if (setup.has_amqp10) text += " clients of AMQP 1.0,";
   if (setup.has_mirrors) text += " mirrors and types change,";
   fmt::format_to(std::back_inserter(text), " for {} ms\n", setup.chaos.count() / 1000);
   return text;

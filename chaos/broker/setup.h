@@ -41,6 +41,7 @@ struct BrokerSetup : node_sim::NodeSetup {
   std::array<Duration, node_sim::kFaults> every{};  // Mean interval of each fault; 0: never.
   Duration move_every{0};        // Mean interval at which an operator moves a queue; 0: never.
   bool has_mirrors = false;      // See MirrorOperator.
+  bool has_amqp10 = false;       // See Amqp10User.
   Duration chaos = Seconds(10);  // Duration of the phase with faults.
 
   // Whether node_sim::kFrailNode may lose synced data. It must not have a queue's only replica

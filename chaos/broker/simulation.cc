@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "chaos/broker/amqp10_user.h"
 #include "chaos/broker/ending.h"
 #include "chaos/broker/mirror_operator.h"
 #include "chaos/broker/purger.h"
@@ -45,11 +46,16 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
   World world(setup, trace);
   node_sim::Timeline& timeline = world.timeline();
   MirrorOperator mirrors(&world);
+  seed_runs::Tally amqp10;
   if (world.Prepare() && AwaitBalances(world) && (!setup.has_mirrors || mirrors.Start())) {
     world.StartUsers();
     // Without a majority, a node can have another queue of the same name.
     for (uint64_t i = 0; i < kPurgers && !setup.DefinesAlone(); ++i) {
       world.Add(std::make_unique<Purger>(&world, world.users().size()));
+    }
+    for (const char* const queue : {"quorum-0", "classic-0", kSmallQueue}) {
+      if (setup.has_amqp10)
+        world.Add(std::make_unique<Amqp10User>(&world, world.users().size(), queue, &amqp10));
     }
     timeline.Run(Seconds(1));
     world.StartFaults();
@@ -61,6 +67,7 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
     if (timeline.verdict().IsClean()) Ending(&world).CheckBalances();
   }
   seed_runs::SeedResult result = ResultOf(world);
+  result.tally.Add(amqp10);
   result.tally.Add("mirror_policy_changes", mirrors.policy_changes(), "commands");
   result.tally.Add("type_changes", mirrors.type_changes(), "commands");
   return result;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,9 @@ TEST(BrokerSimTest, FixedSeedsHaveNoViolations) {
   // The runs contain enough events to find faults.
   EXPECT_GT(tally.Of("confirmed"), 1000u);
   EXPECT_GT(tally.Of("starts"), 35u);
+  for (const char* const event :
+       {"amqp10.accepted", "amqp10.delivered", "amqp10.drains", "amqp10.stops"})
+    EXPECT_GT(tally.Of(event), 10u) << event;
 }
 
 TEST(BrokerSimTest, ClusterSurvivesEachKindOfFault) {
@@ -331,6 +335,27 @@ TEST(BrokerSimTest, FindsThePlantedBugsOfMirrorsAndTypes) {
   for (uint64_t seed = 1; seed <= 5 && !is_found; ++seed)
     is_found = !ViolationOfMirrors(seed, broker::PlantedBug::kNewTypeLimitsDeliveries).empty();
   EXPECT_TRUE(is_found);
+}
+
+TEST(BrokerSimTest, FindsThePlantedBugsOfAmqp10) {
+  using broker::PlantedBug;
+  for (const auto& [bug, rule] :
+       {std::pair(PlantedBug::kCreditIgnoresCount, "MessagesHaveCredit"),
+        {PlantedBug::kWindowIgnoredByParts, "ServersKeepTheProtocol"},
+        {PlantedBug::kEmptyQueueKeepsDrain, "ClientsAreAnswered"},
+        {PlantedBug::kRefusedIsAccepted, "ConfirmedMessagesAreDelivered"}}) {
+    std::optional<seed_runs::Violation> violation;
+    for (uint64_t seed = 1; seed <= 10 && !violation; ++seed) {
+      BrokerSetup setup = DrawSetup(seed);
+      setup.every = {};
+      setup.chaos = Seconds(3);
+      setup.has_mirrors = false;
+      setup.has_amqp10 = true;
+      setup.broker.planted_bug = bug;
+      violation = Simulate(setup).violation;
+    }
+    EXPECT_EQ(violation ? violation->rule : "none", rule);
+  }
 }
 
 TEST(BrokerSimTest, FindsAPlantedBug) {

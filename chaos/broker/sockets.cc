@@ -6,6 +6,8 @@
 #include "chaos/broker/broker_process.h"
 #include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
+#include "protocols/amqp091/connection.h"
+#include "protocols/amqp10/connection.h"
 
 namespace warren::broker_sim {
 namespace {
@@ -52,20 +54,24 @@ void BrokerProcess::AtClient(Socket& socket, absl::AnyInvocable<void(ClientEnd&)
 
 // ---- For clients --------------------------------------------------------------------------------
 
-SocketId BrokerProcess::Connect(ClientHandle client) {
+SocketId BrokerProcess::Connect(ClientHandle client, Speaks speaks) {
   auto socket = std::make_unique<Socket>();
   const SocketId id = socket->id = ++last_socket_;
   socket->shard = static_cast<ShardNo>(rng_.Below(shards()));
   socket->client = std::move(client);
   sockets_.emplace(id, std::move(socket));
-  AtNode(id, [this](Socket& arrived) {
+  AtNode(id, [this, speaks](Socket& arrived) {
     if (!IsReady()) return Close(arrived, "");
     broker::Peer peer;
     peer.address = "192.0.2.1";
     peer.port = static_cast<uint16_t>(arrived.id);
-    arrived.connection = core_->on(arrived.shard)
-                             .NewClient<broker::amqp091::Connection>(
-                                 peer, [this, id = arrived.id] { WantAttention(id); });
+    broker::ShardBroker& shard = core_->on(arrived.shard);
+    const auto wake = [this, id = arrived.id] { WantAttention(id); };
+    if (speaks == Speaks::kAmqp10) {
+      arrived.connection = shard.NewClient<broker::amqp10_protocol::Connection>(peer, "AMQP", wake);
+    } else {
+      arrived.connection = shard.NewClient<broker::amqp091::Connection>(peer, wake);
+    }
     if (arrived.connection == nullptr) return Close(arrived, "");
     WantAttention(arrived.id);
   });
@@ -102,7 +108,7 @@ void BrokerProcess::AttendSockets(ShardNo shard) {
 }
 
 void BrokerProcess::Attend(Socket& socket) {
-  broker::amqp091::Connection& connection = *socket.connection;
+  broker::SocketClient& connection = *socket.connection;
   while (!socket.unread.empty() && connection.WantsToRead()) {
     const size_t consumed = connection.OnBytes(base::Bytes::Copy(socket.unread)).consumed;
     socket.unread.erase(0, consumed);

@@ -24,7 +24,7 @@ User::User(World* world, uint64_t number, std::string name)
 void User::At(Time at, absl::AnyInvocable<void()> action) {
   world_->timeline().At(at, kActLabel,
                         [this, connection = connection_, action = std::move(action)]() mutable {
-                          if (connection == connection_ && client_.IsConnected()) action();
+                          if (connection == connection_ && IsConnected()) action();
                         });
 }
 
@@ -42,7 +42,7 @@ void User::ConnectSoon() {
 }
 
 void User::Connect() {
-  if (client_.IsConnected()) return;
+  if (IsConnected()) return;
   if (!world_->admits_users()) return ConnectSoon();
   const BrokerSetup& setup = world_->setup();
   std::shared_ptr<BrokerProcess> process =
@@ -52,11 +52,11 @@ void User::Connect() {
   if (process == nullptr) return ConnectSoon();
   ++connection_;
   process_ = process;
-  client_.Connect(process, name_, name_);
+  Open(process);
 }
 
 void User::Reconnect() {
-  client_.Break();
+  Break();
   OnLost();
 }
 

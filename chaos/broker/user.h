@@ -37,6 +37,13 @@ class User : public AmqpUser {
   void OnLost() override;
 
  protected:
+  // A user of another protocol overrides these, and does not use client_.
+  virtual void Open(const std::shared_ptr<BrokerProcess>& process) {
+    client_.Connect(process, name_, name_);
+  }
+  virtual bool IsConnected() const { return client_.IsConnected(); }
+  virtual void Break() { client_.Break(); }
+
   // Run the action at this time, or after about this time, unless the connection has ended before.
   void At(Time at, absl::AnyInvocable<void()> action);
   void Later(Duration mean, absl::AnyInvocable<void()> action);

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/text/text.h"
 #include "broker/clients/converters.h"
 #include "protocols/amqp10/session.h"
 

@@ -160,6 +160,10 @@ void ConsumingLink::ContinueDrain(Consumer* consumer, uint32_t wanted) {
     return;
   }
   if (!HasSentAll()) return;
+  if (base::IsPlanted<PlantedBug::kEmptyQueueKeepsDrain>(
+          session().platform().config->planted_bug) &&
+      credit() > 0)
+    return;
   const bool is_known =
       is_empty && consumer != nullptr && consumer->active() && ready().empty() && !ReadsStream();
   EndDrain({.available = is_known ? std::optional<uint64_t>(0) : std::nullopt});

@@ -328,7 +328,11 @@ void PublishingLink::SendOutcomes() {
   };
   publisher().SendConfirms(
       [&](uint64_t last, bool multiple) { report(last, multiple, /*is_stored=*/true); },
-      [&](uint64_t last, bool multiple) { report(last, multiple, /*is_stored=*/false); });
+      [&](uint64_t last, bool multiple) {
+        report(last, multiple,
+               base::IsPlanted<PlantedBug::kRefusedIsAccepted>(
+                   session().platform().config->planted_bug));
+      });
   SendOutcome(ids, run);
 }
 

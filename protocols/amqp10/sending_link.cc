@@ -20,6 +20,8 @@ size_t BodySizeOf(const base::Bytes& content) {
 
 void SendingLink::OnFlow(const Flow& flow) {
   if (flow.link_credit) credit_ = RestOf(*flow.link_credit, flow.delivery_count, delivery_count_);
+  if (base::IsPlanted<PlantedBug::kCreditIgnoresCount>(session().platform().config->planted_bug))
+    credit_ = flow.link_credit.value_or(credit_);
   drains_ = flow.drains;
   wants_echo_ |= flow.wants_echo;
 }

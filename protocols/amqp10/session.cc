@@ -377,6 +377,8 @@ void Session::SendUnsent() {
   };
   const Link* const link = FindLink(unsent_->handle);
   if (link == nullptr || !link->is_attached()) return unsent_.reset();
+  if (base::IsPlanted<PlantedBug::kWindowIgnoredByParts>(platform().config->planted_bug))
+    remote_window_ = static_cast<uint32_t>(unsent_->bytes.size());
   for (std::string_view none; remote_window_ > 0 && !unsent_->bytes.empty();
        --remote_window_, ++next_outgoing_id_)
     connection_.SendTransfer(number(), fields, &none, &unsent_->bytes);
