@@ -8,7 +8,7 @@ import random
 import time
 import types
 
-from chaos.hosts import amqp, clients, stream_protocol
+from chaos.hosts import amqp, amqp10, clients, stream_protocol
 from chaos.hosts.everything.flows import DEAD_LETTER_QUEUES, EXCHANGE, FEDERATED_EXCHANGE, FLOWS, QUORUM
 from chaos.hosts.everything.installation import VHOST
 from chaos.hosts.ledger import Reception
@@ -91,6 +91,14 @@ class _StreamPublisher(streams.Publisher):
 async def _connect_to_streams(server):
     return await stream_protocol.Connection.connect((server.address[0], stream_protocol.PORT), server.user,
                                                     server.password, vhost=VHOST)
+
+
+class _Amqp10Publisher(amqp10.Publisher):
+    vhost = VHOST
+
+    def __init__(self, nodes, number, ledger, flow):
+        super().__init__(nodes, number, ledger, flow.queue, _RATE, f"/exchanges/{EXCHANGE}/shop.{flow.queue}.new")
+        self.name = flow.queue
 
 
 class _StompConnection:
@@ -206,11 +214,15 @@ class Applications:
                 await declare(channel, flow)
         consumers, rejected = self._consumers, set()
         for number, flow in enumerate(FLOWS.values()):
-            kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher}[flow.protocol]
+            kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher,
+                    "amqp10": _Amqp10Publisher}[flow.protocol]
             self._publishers.append(kind(remote if flow.link == "in" else sites, number, self._ledger, flow))
             for each in range(max(flow.consumers, 1)):
                 consumers.append(_Consumer(remote if flow.link == "out" else sites, number + each + 1, self._ledger,
                                            flow, rejected))
+            if flow.consumers and flow.protocol == "amqp10":
+                consumers.append(amqp10.Consumer(sites, number, self._ledger, flow.queue, _PREFETCHES[-1], fault="unexpected"))
+                consumers[-1].vhost = VHOST
             if not flow.consumers and flow.protocol != "stream":
                 self._late.append(consumers[-1])
         self.pause_publishers(True)

@@ -54,6 +54,8 @@ FLOWS = {flow.queue: flow for flow in (
     Flow("events", _queue("stream", max_age="30m", stream_max_segment_size_bytes=20_000), consumers=0,
          protocol="stream"),
     Flow("sensors", QUORUM, protocol="stomp"),
+    Flow("quotes", QUORUM, protocol="amqp10"),
+    Flow("tickets", QUORUM, consumers=0, protocol="amqp10"),
     Flow("exports", QUORUM, link="out"),
     Flow("news", QUORUM, link="in"),
 )}

@@ -18,6 +18,7 @@ OPTIONS = {
         "all": "in each of these ways", "shovel": "by a shovel of the first cluster",
         "shovel-exchange": "by a shovel of the second cluster, from an exchange",
         "exchange": "by federation of an exchange", "queue": "by federation of a queue"}),
+    "protocol": Choice("amqp091", "of the shovel from a queue", {"amqp091": "AMQP 0-9-1", "amqp10": "AMQP 1.0 at both ends"}),
     "rate": Count(200, "messages per second for each link", at_least=1),
     "prefetch": Count(100, "of each consumer", at_least=1),
 }
@@ -116,7 +117,7 @@ class Links:
 
     def __init__(self, site, kinds):
         self.source, self.destination = map(Side, site.clusters)
-        self.ledger = site.ledger
+        self.ledger, self._protocol = site.ledger, site.options.protocol
         self.home = self.destination if self.destination.is_warren else self.source
         self.all = [Link(site, kind) for kind in kinds if kind.startswith("shovel") or self.destination.is_warren]
         for link in self.all:
@@ -160,9 +161,12 @@ class Links:
         for link in filter(lambda link: link.is_shovel, self.all):
             source = ({"src-exchange": link.source, "refused-queue": f"{link.source}-refused"} if link.is_from_exchange
                       else {"src-queue": link.source})
+            ends = {"src-uri": "amqp://" if link.home is self.source else self.source.uris(), **source, "dest-queue": link.queue}
+            if self._protocol == "amqp10" and not link.is_from_exchange:
+                ends = {"src-protocol": "amqp10", "src-uri": self.source.uris(), "src-address": f"/queues/{link.source}",
+                        "dest-protocol": "amqp10", "dest-address": f"/queues/{link.queue}"}
             link.home.operate("set_parameter", "shovel", link.source, json.dumps({
-                "src-uri": "amqp://" if link.home is self.source else self.source.uris(), **source,
-                "dest-uri": self.destination.uris(self._user), "dest-queue": link.queue,
+                **ends, "dest-uri": self.destination.uris(self._user),
                 "dest-queue-args": {"x-queue-type": "quorum"}, "src-prefetch-count": prefetch, "reconnect-delay": 1}))
         if self.destination.is_warren:
             self.destination.operate("set_parameter", "federation-upstream", "first", json.dumps({

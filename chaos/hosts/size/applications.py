@@ -5,7 +5,7 @@ import asyncio
 import itertools
 import random
 
-from chaos.hosts import amqp, clients, stream_protocol
+from chaos.hosts import amqp, amqp10, clients, stream_protocol
 from chaos.hosts.ledger import Reception
 from chaos.hosts.size.plan import PASSWORD
 from tests.harness.amqp import wire
@@ -92,6 +92,26 @@ class _StreamApplication(Application):
         await channel.subscribe(self.queue.name, _AFTER_THE_END)
 
 
+class _Amqp10Application(Application):
+    protocol = "amqp10"
+
+    def _open(self, host):
+        return amqp10.Session.connect((host, 5672), self.vhost.user, PASSWORD, TIMEOUT // 2, TIMEOUT, self.vhost.name)
+
+    async def _subscribe(self, channel):
+        reception = Reception(self._crowd.ledger, self.queue.name)
+
+        def take(number, *delivery):
+            reception.take(number, *delivery)
+            channel.accept(number)
+            channel.set_credit(PREFETCH)
+
+        channel.on_message = take
+        channel.on_excess = lambda what: self._crowd.ledger.fault("unexpected", f"the {what} of {self.tag} is exceeded")
+        await channel.attach(f"/queues/{self.queue.name}", receives=True, timeout=TIMEOUT)
+        channel.set_credit(PREFETCH)
+
+
 class _StompConnection(asyncio.Protocol):
     def __init__(self):
         self.ended, self.answers, self._transport = asyncio.Event(), asyncio.Queue(), None
@@ -139,7 +159,7 @@ class _StompApplication(Application):
 
 
 class Crowd:
-    """All applications. In each vhost, 2 % use the stream protocol and 2 % use STOMP."""
+    """All applications. In each vhost, 2 % each use the stream protocol, STOMP and AMQP 1.0."""
 
     def __init__(self, pair, vhosts, ledger):
         self.pair, self.ledger = pair, ledger
@@ -152,6 +172,8 @@ class Crowd:
             roles = itertools.chain(
                 ((kind, next(streams)) for kind in (_StreamApplication, _StompApplication)
                  for _ in range(max(1, vhost.connections // 50))),
+                ((_Amqp10Application, queue) for queue in itertools.islice(
+                    itertools.cycle(each for each in shared if each.is_durable), max(1, vhost.connections // 50))),
                 ((Application, queue) for queue in vhost.queues if queue.is_exclusive),
                 ((Application, queue) for queue in itertools.cycle(shared)))
             for kind, queue in itertools.islice(roles, vhost.connections):

@@ -53,8 +53,9 @@ def active_tables(vhosts, applications, nodes):
     queues = [queue for vhost in vhosts for queue in vhost.queues]
     connections = [{"name": each.name, "vhost": each.vhost.name, "user": each.vhost.user, "node": members[each.address],
                     "protocol": each.protocol, "queue": each.queue.name, "reference": each.tag,
-                    "consumer_count": int(each.protocol == "amqp"),
-                    "consumer_tag": each.tag if each.protocol == "amqp" else "stream.subid-0"} for each in applications]
+                    "consumer_count": int(each.protocol.startswith("amqp")),
+                    "consumer_tag": {"amqp": each.tag, "amqp10": "1"}.get(each.protocol, "stream.subid-0")}
+                   for each in applications]
     consumers = [row for row in connections if row["protocol"] != "stomp"]
     sources = [queue for queue in queues if queue.destination]
     counts = collections.Counter([row["queue"] for row in consumers] + [queue.name for queue in sources])
@@ -65,7 +66,8 @@ def active_tables(vhosts, applications, nodes):
 
     return _tables(vhosts, queues, counts) | {
         "connections": connections,
-        "channels": [row | {"name": f"{row['name']} (1)"} for row in connections if row["protocol"] != "stream"],
+        "channels": [row | {"name": f"{row['name']} ({0 if row['protocol'] == 'amqp10' else 1})"}
+                     for row in connections if row["protocol"] != "stream"],
         "consumers": consumers,
         "shovels": links("shovels"),
         "federation": links("upstreams"),

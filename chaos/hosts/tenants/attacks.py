@@ -3,6 +3,7 @@
 import itertools
 
 from chaos.hosts.tenants.hostile import FRAME_MAX, MESSAGE_MAX, VHOST, http_request, method, stream_frame, stream_request
+from tests.harness import amqp10
 from tests.harness.amqp import wire
 from tests.harness.amqp.wire import Value
 from tests.harness.stream_app import entry
@@ -194,6 +195,31 @@ def slowest_redrives(tenant):
         tenant.hold(15672).send(http_request("POST", f"/queues/{VHOST}/{name}/redrive", b'{"rate": 1}'))
 
 
+# ---- AMQP 1.0
+
+
+def amqp10_values_and_unfinished_messages(tenant):
+    peer = tenant.amqp10()
+    values = amqp10.encode(amqp10.Described(0x77, amqp10.Encoded(amqp10.encode([None] * 100_000))))
+    peer.send(amqp10.attach(0, "/queue/amqp10", False), *(amqp10.transfer(0, number, values) for number in range(100)))
+    peer = tenant.amqp10()
+    for handle in range(256):
+        peer.send(amqp10.attach(handle, "/queue/amqp10", False), *[amqp10.transfer(handle, handle, bytes(100_000), True)] * 4)
+
+
+def amqp10_filters_and_drains(tenant):
+    _with_stream(tenant)
+    condition = amqp10.Described("amqp:sql-filter", " OR ".join(["p.subject LIKE '%a%a%a%a%b'"] * 45))
+    filters = {amqp10.Symbol("sql-filter"): condition,
+               amqp10.Symbol("first"): amqp10.Described("rabbitmq:stream-offset-spec", "first")}
+    peer = tenant.amqp10()
+    peer.send(amqp10.attach(0, "/queues/log", False), *(amqp10.transfer(0, number, amqp10.encode(
+        amqp10.Described(amqp10.PROPERTIES, [None, None, None, "a" * 60_000])) + amqp10.durable(b"")[-8:]) for number in range(50)))
+    for handle in range(1, 256):
+        peer.send(amqp10.attach(handle, "/queues/log", True, filters=filters),
+                  *[amqp10.frame(amqp10.FLOW, [0, 100_000, 50, 100_000, handle, 0, 1000, None, True, True])] * 20)
+
+
 # ---- STOMP and the stream protocol
 
 
@@ -243,4 +269,4 @@ ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages
        consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
        most_small_consumers, most_connections, largest_definitions, most_queues, slowest_policies,
        slowest_upstream_patterns, links, slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages,
-       largest_stream_subscriptions)
+       largest_stream_subscriptions, amqp10_values_and_unfinished_messages, amqp10_filters_and_drains)

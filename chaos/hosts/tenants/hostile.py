@@ -17,7 +17,7 @@ import traceback
 
 from chaos.hosts import stream_protocol
 from chaos.hosts.stage import Failed
-from tests.harness import stream_client
+from tests.harness import amqp10, stream_client
 from tests.harness.amqp import wire
 
 MIB = 1 << 20
@@ -130,6 +130,13 @@ class Tenant:
         peer.send(method("connection.tune-ok", {"channel-max": 2047, "frame-max": FRAME_MAX}, 0),
                   method("connection.open", {"virtual-host": VHOST}, 0), method("channel.open"), reads=False)
         peer.expect(method("channel.open-ok"))
+        return peer
+
+    def amqp10(self):
+        """Returns a connection with a session on the channel 0."""
+        peer = self.hold(5672)
+        peer.send(amqp10.log_in(USER, PASSWORD, VHOST), amqp10.begin(), reads=False)
+        peer.expect(bytes([0, 0x53, amqp10.BEGIN]))
         return peer
 
     def stomp(self, over_websocket):
