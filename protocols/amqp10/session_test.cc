@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -206,6 +207,49 @@ TEST_F(Amqp10SessionTest, AQueueWithoutRoomStopsOnlyItsLinksAndLosesNothingAtThe
   EXPECT_EQ(broker_.Ready("q"), 172u);
 }
 
+TEST_F(Amqp10SessionTest, ALinkWhoseLargeMessagesWaitLosesItsCredit) {
+  Fill(1);
+  broker_.handles.SetRoom(0);
+  AttachSender();
+  std::string answers;
+  for (int i = 0; i < 25; ++i) answers += Publish("@data #" + std::string(100'000, 'm'));
+  EXPECT_THAT(answers, ContainsRegex("@flow . [0-9 ]* 0 [0-9]+ 0[^0-9]"));
+  broker_.handles.SetRoom(1000);
+  Fill(1);  // The queue reports room after its next command.
+  EXPECT_THAT(client_->Take(), ContainsRegex("@flow . [0-9 ]* 0 25 170"));
+  EXPECT_EQ(broker_.Ready("q"), 27u);
+}
+
+TEST_F(Amqp10SessionTest, UnfinishedMessagesOfAllLinksShareALimit) {
+  broker_.config.message_bytes_max = 1 << 20;
+  broker_.config.unfinished.connection_bytes_max = 2 << 20;
+  Connect();
+  const std::string part = " @data #" + std::string(100'000, 'm');
+  std::string answers;
+  for (int link = 0; link < 100 && answers.find("@error") == std::string::npos; ++link) {
+    answers += Send(absl::StrCat("@attach [ 's", link, " ", link,
+                                 " false - - @source [ ] @target [ '/queues/q ] - - 0"));
+    answers += Send(TransferOf(part, link, "false true"));
+    EXPECT_LE(broker_.unfinished_bytes(), 3u << 20);
+  }
+  EXPECT_THAT(answers, HasSubstr(":amqp:resource-limit-exceeded"));
+}
+
+TEST_F(Amqp10SessionTest, IdsWrapAndARangeMayCoverAllOfThem) {
+  client_.emplace(&broker_);
+  client_->Open();
+  Send("@begin [ - 4294967295 10000 10000");
+  Send("@attach [ 's 0 false - - @source [ ] @target [ '/queues/q ] - - 4294967295");
+  for (const char* const id : {"4294967295", "0"})
+    EXPECT_THAT(Send(absl::StrCat("@transfer [ 0 ", id, " #t 0 ] @data #m")),
+                HasSubstr(absl::StrCat("true ", id, " - true @accepted")));
+  AttachReceiver();
+  Send(FlowOf(0, UINT32_MAX));
+  EXPECT_EQ(client_->messages().size(), 2u);
+  Send("@disposition [ true 0 4294967295 true @accepted [ ]");
+  EXPECT_THAT(Send("@detach [ 1 true"), Not(HasSubstr("@error")));
+}
+
 TEST_F(Amqp10SessionTest, AnAlarmClosesTheWindowWhileConsumersContinue) {
   Fill(1);
   AttachSender();
@@ -381,6 +425,85 @@ TEST_F(Amqp10SessionTest, OutcomesOfAConsumerReachTheQueue) {
   EXPECT_EQ(broker_.Ready("q"), 0u);
 }
 
+TEST_F(Amqp10SessionTest, AnnotationsOfEveryTypeSurviveARedeliveryAndADeadLetter) {
+  Declare("first", {{"x-queue-type", "quorum"},
+                    {"x-dead-letter-exchange", ""},
+                    {"x-dead-letter-routing-key", "q"}});
+  // One value for each format code.
+  for (const char* const hex : {"40",
+                                "41",
+                                "5601",
+                                "50ff",
+                                "60ffff",
+                                "70ffffffff",
+                                "80ffffffffffffffff",
+                                "51ff",
+                                "61ffff",
+                                "71ffffffff",
+                                "81ffffffffffffffff",
+                                "727fc00000",
+                                "827ff8000000000000",
+                                "7400000001",
+                                "840000000000000001",
+                                "9400000000000000000000000000000001",
+                                "73000000e4",
+                                "83ffffffffffffffff",
+                                "9800000000000000000000000000000001",
+                                "a001ff",
+                                "a10161",
+                                "a30161",
+                                "45",
+                                "c0020141",
+                                "c103024141",
+                                "e003015001",
+                                "00530141"}) {
+    const std::string value = absl::HexStringToBytes(hex);
+    Connect();
+    AttachSender("'/queues/first");
+    Publish("@data #m1");
+    AttachReceiver("'/queues/first");
+    Send(FlowOf(0, 2));
+    std::string frame;
+    Writer writer(&frame);
+    WriteComposite(writer, Code::kDisposition, [&] {
+      for (const char* const word : {"true", "0", "-", "true"}) WriteWord(word, &writer);
+      WriteComposite(writer, Code::kModified, [&] {
+        for (const char* const word : {"true", "false"}) WriteWord(word, &writer);
+        const Writer::Open annotations = writer.BeginMap();
+        writer.Symbol("x-opt-a");
+        writer.Copy(amqp10::Decoder(value).Next().value());
+        writer.End(annotations);
+      });
+    });
+    client_->Feed(TestClient::FrameOf(frame));
+    client_->Take();
+    ASSERT_EQ(client_->messages().size(), 2u) << hex;
+    EXPECT_THAT(client_->messages().back(), HasSubstr("x-opt-a" + value)) << hex;
+    Send("@disposition [ true 1 - true @rejected [ ]");
+    const auto dead = GetWithAmqp091("q");
+    ASSERT_TRUE(dead.has_value()) << hex;
+    EXPECT_EQ(dead->body, "m1");
+  }
+}
+
+TEST_F(Amqp10SessionTest, AModifiedMessageWaitsForItsDeliveryTime) {
+  Declare("later", {{"x-queue-type", "quorum"}});
+  old_.Publish(1, "", "later", "m0");
+  AttachReceiver("'/queues/later");
+  Send(FlowOf(0, 5));
+  const int64_t at = absl::ToUnixMillis(broker_.platform().wall_now()) + 5000;
+  EXPECT_THAT(
+      Send(absl::StrCat(
+          "@disposition [ true 0 - true @modified [ false false { :x-opt-delivery-time T", at)),
+      IsEmpty());
+  broker_.Pass(absl::Seconds(4));
+  EXPECT_THAT(client_->Take(), Not(HasSubstr("@transfer")));
+  broker_.Pass(absl::Seconds(2));
+  EXPECT_THAT(client_->Take(), HasSubstr(absl::StrCat(":x-opt-delivery-time T", at)));
+  EXPECT_THAT(Send("@disposition [ true 1 - true @modified [ false false { :other 1"),
+              HasSubstr(":amqp:invalid-field"));
+}
+
 TEST_F(Amqp10SessionTest, AfterATimeoutTheLinkContinuesWhenItHasSettled) {
   Declare("slow", {{"x-queue-type", "quorum"}, {"x-consumer-timeout", 60'000}});
   old_.Publish(1, "", "slow", "m0");
@@ -500,6 +623,14 @@ TEST_F(Amqp10SessionTest, EveryUseNeedsItsPermission) {
     Connect();
     EXPECT_THAT(uses[i](), HasSubstr("@end [ @error [ :amqp:unauthorized-access")) << i;
   }
+}
+
+TEST_F(Amqp10SessionTest, AnAlternateExchangeNeedsAPermission) {
+  broker_.Apply(cluster::PutPermission{
+      {.user = "guest", .vhost = "/", .configure = ".*", .write = "^x$", .read = ".*"}});
+  AttachManagement();
+  EXPECT_THAT(Request("PUT", "/exchanges/x", "{ 'arguments { 'alternate-exchange 'amq.fanout } }"),
+              HasSubstr(":amqp:unauthorized-access"));
 }
 
 TEST_F(Amqp10SessionTest, CopiesAndTheUserIdAreChecked) {

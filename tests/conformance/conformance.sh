@@ -21,7 +21,7 @@ conformance_packages() {
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
     amqplib | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
-    proton) echo python3-pika python3-qpid-proton ;;
+    proton) echo python3-pika python3-qpid-proton python3-stomp ;;
     stomp_py) echo python3-pika python3-stomp ;;
     stompjs)
       echo python3-pika

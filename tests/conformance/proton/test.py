@@ -3,21 +3,31 @@
 import contextlib
 import json
 import os
+import queue as queues
+import random
+import socket
 import subprocess
+import tempfile
+import time
 import urllib.parse
 import uuid
 
 import pika
 import proton
+import stomp
 from proton import Delivery, Described, Message, symbol, ulong
 from proton.reactor import AtMostOnce, Filter, LinkOption, ReceiverOption
 from proton.utils import BlockingConnection, ConnectionClosed, LinkDetached, SendException
 
 from tests.conformance import checks
 from tests.conformance.checks import Skip, check, expect
-from tests.harness import http_client, programs
+from tests.conformance.proton import values
+from tests.harness import amqp10, http_client, programs, tokens
+from tests.harness.amqp10 import BARE
 from tests.harness.sites import Sites
+from tests.harness.stream_client import StreamClient, blob, u8
 from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster, Node
 from tests.standby.clients import declare
 
 IS_WARREN = "WARREN_BIN" in os.environ
@@ -115,6 +125,20 @@ class Dynamic(ReceiverOption):
     def apply(self, receiver):  # pylint: disable=redefined-outer-name
         receiver.source.expiry_policy = proton.Terminus.EXPIRE_WITH_LINK
         receiver.source.capabilities.put_object(proton.Array(proton.UNDESCRIBED, proton.Data.SYMBOL, symbol(self.capability)))
+
+
+class Collector(proton.Handler):
+    """Adds the bytes of each message to a list."""
+
+    def __init__(self, found, outcome=Delivery.ACCEPTED):
+        super().__init__()
+        self._found, self._outcome = found, outcome
+
+    def on_delivery(self, event):
+        if event.delivery.readable and not event.delivery.partial:
+            self._found.append(event.link.recv(event.delivery.pending))
+            event.delivery.update(self._outcome)
+            event.delivery.settle()
 
 
 class Management:
@@ -242,6 +266,102 @@ def outcomes_of_consumers():
 
 
 @check
+def modified_adds_annotations():
+    with queue() as dead, queue(dead_letter_exchange="", dead_letter_routing_key=dead) as name, connect() as connection:
+        send(connection, f"/queues/{name}", b"m")
+        link = receiver(connection, name)
+        for key, is_last in (("x-opt-first", False), ("x-opt-second", True)):
+            got = link.receive()
+            state = link.fetcher.unsettled[0].local
+            state.failed, state.undeliverable, state.annotations = True, is_last, {symbol(key): "why"}
+            link.settle(Delivery.MODIFIED)
+        expect(got.annotations["x-opt-first"], "why")
+        got = receiver(connection, dead).receive()
+        expect((got.annotations["x-opt-first"], got.annotations["x-opt-second"]), ("why", "why"))
+
+
+def port_of(name):
+    if name not in os.environ:
+        raise Skip(f"{name} is not set")
+    return int(os.environ[name])
+
+
+@contextlib.contextmanager
+def with_stomp(name):
+    """Yields the connection, and the frames of a subscription to the queue."""
+    class Listener(stomp.ConnectionListener):
+        on_message = on_error = (frames := queues.Queue()).put
+
+    connection = stomp.Connection12([(checks.HOST, port_of("STOMP_PORT"))], vhost="/", auto_decode=False)
+    connection.set_listener("test", Listener())
+    connection.connect(checks.USER, checks.PASSWORD, wait=True)
+    connection.subscribe(f"/amq/queue/{name}", "1")
+    try:
+        yield connection, Listener.frames
+    finally:
+        connection.disconnect()
+
+
+@check
+def messages_from_and_to_stomp():
+    with queue() as there, queue() as back, connect() as connection, with_stomp(there) as (other, frames):
+        send(connection, f"/queues/{there}", Message(b"new", inferred=True, correlation_id="c", properties={"a": "b"}))
+        got = frames.get(timeout=20)
+        expect((got.body, got.headers["correlation-id"], got.headers["a"]), (b"new", "c", "b"))
+        other.send(f"/amq/queue/{back}", b"old", headers={"a": "b"})
+        got = receiver(connection, back).receive()
+        expect((got.body, got.properties["a"]), (b"old", "b"))
+
+
+@check
+def messages_from_and_to_the_stream_protocol():
+    with queue("stream") as name, connect() as connection, contextlib.closing(StreamClient(port_of("STREAM_PORT"))) as other:
+        expect(other.handshake((checks.USER, checks.PASSWORD)), 1)
+        send_bytes(connection.create_sender(f"/queues/{name}").link, connection, [BARE])
+        expect((other.subscribe(0, name), other.chunk().data[-len(BARE):]), (1, BARE))
+        expect(other.code("declare_publisher", u8(0), "", name), 1)
+        other.publish(0, {1: blob(Message({"a": 1}, subject="s").encode())})
+        link = receiver(connection, name, credit=2, options=FROM_FIRST)
+        got = [link.receive(), link.receive()][1]
+        expect((got.body, got.subject, got.annotations["x-stream-offset"]), ({"a": 1}, "s", 1))
+
+
+def send_bytes(link, connection, messages):
+    """Returns the outcomes."""
+    deliveries = []
+    for message in messages:
+        deliveries.append(link.delivery(link.delivery_tag()))
+        link.stream(message)
+        link.advance()
+    connection.wait(lambda: all(each.remote_state for each in reversed(deliveries)))
+    return [each.remote_state for each in deliveries]
+
+
+@check
+def the_codec_agrees_with_protons_and_all_protocols_get_what_it_accepts():
+    only_warren("it accepts messages that disconnect consumers")
+    chance = random.Random(os.environ.get("AMQP10_SEED", "1"))
+    valid = [values.message(chance) for _ in range(int(os.environ.get("AMQP10_CASES", 300)))]
+    messages = valid + [values.damaged(each, chance) for each in valid for _ in range(4)]
+    exchange, found = f"amqp10-{uuid.uuid4()}", []
+    with queue() as new, queue() as old, queue() as text, connect() as connection, with_pika() as channel:
+        channel.exchange_declare(exchange, "fanout", auto_delete=True)
+        for name in (new, old, text):
+            channel.queue_bind(name, exchange)
+        outcomes = send_bytes(connection.create_sender(f"/exchanges/{exchange}").link, connection, messages)
+        expect([each.hex() for each, outcome in zip(valid, outcomes) if outcome != Delivery.ACCEPTED], [])
+        accepted = [each for each, outcome in zip(messages, outcomes) if outcome == Delivery.ACCEPTED]
+        expect(len(valid) < len(accepted) < len(messages), True)
+        receiver(connection, new, credit=len(accepted), handler=Collector(found))
+        connection.wait(lambda: len(found) == len(accepted))
+        expect([sent.hex() for sent, got in zip(accepted, found) if not values.agree(sent, got)], [])
+        for _ in accepted:
+            get_with_pika(channel, old)
+        with with_stomp(text) as (_, frames):
+            expect({frames.get(timeout=20).cmd for _ in accepted}, {"MESSAGE"})
+
+
+@check
 def drain_with_each_type_of_queue():
     for kind in ("classic", "quorum", "stream"):
         with queue(kind) as name, connect() as connection:
@@ -291,6 +411,13 @@ def replies_with_a_dynamic_queue_and_without_a_queue():
                 send(requester, f"/queues/{name}", Message("request", reply_to=address))
                 channel.basic_publish("", get_with_pika(channel, name)[0].reply_to, b"old")
             expect(link.receive().body, b"old")
+        if IS_WARREN:  # RabbitMQ 4.2 has faults here.
+            name = urllib.parse.unquote(address.removeprefix("/queues/"))
+            variants = [name] * 500 + [f"{name}{number}" for number in range(250)] + [name[:-1] + "=" * n for n in range(100)]
+            send(responder, address, Message("once", annotations={symbol("x-cc"): variants}), b"last")
+            expect([link.receive().body for _ in range(2)], ["once", b"last"])
+            with raises(pika.exceptions.ChannelClosedByBroker, ""):
+                channel.queue_bind(name, "amq.direct")
 
 
 @check
@@ -367,7 +494,6 @@ def warrenctl(*words):
 @check
 def operators_see_the_links_and_redrive_keeps_the_message():
     only_warren("the check uses warrenctl")
-    
     with queue() as dead, queue(dead_letter_exchange="", dead_letter_routing_key=dead) as name, connect() as connection:
         send(connection, f"/queues/{name}", Message({"a": 1}, subject="kept", durable=True))
         link = receiver(connection, name)
@@ -382,42 +508,83 @@ def operators_see_the_links_and_redrive_keeps_the_message():
         link.close()
         with with_pika() as channel:
             await_that(lambda: channel.queue_declare(dead, passive=True).method.message_count, "the message is dead")
+        (peeked,) = json.loads(warrenctl("peek", dead, "--formatter", "json"))
+        expect(peeked["sections"]["properties"]["subject"], "kept")
         warrenctl("redrive", dead)
         got = receiver(connection, name).receive()
         expect((got.body, got.subject), ({"a": 1}, "kept"))
 
 
-
-# Properties, application properties, two data sections and a footer, none of them in its shortest encoding.
-BARE = bytes.fromhex("00800000000000000073 d0 0000000a 00000001 b1 00000001 69"
-                     "005374 d1 00000010 00000002 a1 01 6e 81 0000000000000005"
-                     "005375 b0 00000001 61  005375 a0 01 62"
-                     "005378 d1 0000000c 00000002 a3 05 782d73756d 43")
-
-
 def next_bytes(node, name, outcome=Delivery.ACCEPTED):
     """Returns the first message of the queue or stream as it arrives."""
-    class Collector(proton.Handler):
-        def on_delivery(self, event):
-            if not event.delivery.partial:
-                found.append(event.link.recv(event.delivery.pending))
-                event.delivery.update(outcome)
-                event.delivery.settle()
-
     found = []
     with connect(f"amqp://{checks.HOST}:{node.port}") as connection:
-        link = receiver(connection, name, credit=1, handler=Collector(), options=FROM_FIRST)
+        link = receiver(connection, name, credit=1, handler=Collector(found, outcome), options=FROM_FIRST)
         connection.wait(lambda: found)
         link.close()
     return found[0]
 
 
-@check
-def the_bytes_survive_dead_letters_redrive_streams_a_backup_and_a_standby():
-    only_warren("it has no standby")
+def use_own_nodes(why):
+    only_warren(why)
     if checks.QUORUM:
         raise Skip("it starts its own nodes, so one run is enough")
     programs.use(os.environ["WARREN_BIN"])
+
+
+@check
+def a_token_is_renewed_and_the_links_are_checked_again():
+    use_own_nodes("it would need other settings")
+    with tempfile.TemporaryDirectory() as folder:
+        key = tokens.Key(folder, "ES256")
+        with Node(settings=key.settings() | {"auth_backends.1": "oauth2"}) as node:
+            url = f"amqp://{checks.HOST}:{node.port}"
+            with raises(proton.ConnectionException, "unauthorized-access"), connect(url, key.token("read:*/*", seconds=-1)):
+                pass
+            with connect(url, key.token("configure:*/*", "read:*/*", "write:*/*")) as connection:
+                ask, sender = Management(connection), connection.create_sender("/queue/q")
+                expect(ask("PUT", "/auth/tokens", key.token("write:*/*").encode())[0], "204")
+                sender.send(Message("m"))
+                with raises(proton.ProtonException, "unauthorized-access"):
+                    ask("PUT", "/auth/tokens", key.token("read:*/*").encode())
+                    connection.wait(lambda: False)
+
+
+@check
+def a_loopback_user_is_refused_behind_a_proxy():
+    use_own_nodes("it would need other settings")
+    with Node(settings={"proxy_protocol": "true", f"loopback_users.{checks.USER}": "true"}) as node:
+        def is_admitted(address):
+            with socket.create_connection((checks.HOST, node.port), 20) as connection:
+                connection.sendall(f"PROXY TCP4 {address} 127.0.0.1 1 2\r\n".encode() + amqp10.log_in(*node.login)
+                                   + amqp10.begin() + amqp10.frame(amqp10.CLOSE, []))
+                return amqp10.BEGIN in [each.code for each in amqp10.split(connection.makefile("rb").read())[0]]
+        expect([is_admitted("127.0.0.1"), is_admitted("192.0.2.1")], [True, False])
+
+
+@check
+def a_drain_waits_for_the_leader_of_its_stream():
+    use_own_nodes("the check stops nodes")
+    with Cluster("abc") as nodes, connect(f"amqp://{checks.HOST}:{nodes['a'].port}") as connection:
+        expect(Management(connection)("PUT", "/queues/log", {"arguments": {"x-queue-type": "stream"}})[0], "201")
+        send(connection, "/queues/log", b"m")
+        link = receiver(connection, "log", options=FROM_FIRST)
+        nodes.await_votes()
+        for name in "bc":
+            nodes[name].group.freeze()
+        time.sleep(3)  # The leader gives up. If it does not, the check shows less.
+        link.link.drain(10)
+        with contextlib.suppress(proton.Timeout):
+            connection.wait(lambda: False, timeout=1)
+        for name in "bc":
+            nodes[name].group.thaw()
+        connection.wait(lambda: link.link.credit == link.link.queued == 0)
+        expect(link.fetcher.has_message, 1)
+
+
+@check
+def the_bytes_survive_dead_letters_redrive_streams_a_backup_and_a_standby():
+    use_own_nodes("it has no standby")
     with Sites() as sites:
         east, west = sites.east.node, sites.west.node
         for name, arguments in (("log", {"x-queue-type": "stream"}), ("dead", {}),
@@ -426,11 +593,7 @@ def the_bytes_survive_dead_letters_redrive_streams_a_backup_and_a_standby():
         with connect(f"amqp://{checks.HOST}:{east.port}") as connection:
             for name in ("log", "q"):
                 link = connection.create_sender(f"/queues/{name}").link
-                delivery = link.delivery(name)
-                link.stream(bytes.fromhex("005370 c0 02 01 41  005372 c1 07 02 a3 03 782d61 41") + BARE)
-                link.advance()
-                connection.wait(lambda delivery=delivery: delivery.remote_state)
-                expect(delivery.remote_state, Delivery.ACCEPTED)
+                expect(send_bytes(link, connection, [amqp10.MESSAGE]), [Delivery.ACCEPTED])
         seen = [next_bytes(east, "q", Delivery.REJECTED), next_bytes(east, "dead", Delivery.RELEASED)]
         await_that(lambda: east.ctl("redrive", "dead") and {"name": "q", "messages": 1} in east.rows("list_queues", "name", "messages"),
                    "the message has returned")

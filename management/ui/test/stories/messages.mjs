@@ -1,6 +1,9 @@
 // Messages in a queue: read, found, selected.
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
+import { PASSWORD } from "../cluster.mjs";
 import { confirm, group, openForm, payloadsIn, publish, see } from "../story.mjs";
 
 const story = group("messages");
@@ -56,6 +59,27 @@ story("a selected message is deleted after a confirmation", async ({ page, open,
   await see(page, "The selected messages were deleted.");
   assert.deepEqual(await payloadsIn(call, "failed"), ["three"]);
 });
+
+story(
+  "a message of AMQP 1.0 shows its sections, and a string as text",
+  async ({ page, open, call, cluster }) => {
+    await call("PUT", "/api/queues/%2F/sections", { durable: true });
+    const script = `
+import sys, types
+from tests.harness.amqp10 import Client, Described, encode
+message = encode(Described(0x73, [None, None, None, "the subject"])) + encode(Described(0x77, "plain words"))
+Client(types.SimpleNamespace(port=int(sys.argv[1]), login=("admin", sys.argv[2]))).send("/queues/sections", message)`;
+    const cwd = new URL("../../../..", import.meta.url);
+    await promisify(execFile)(
+      "python3",
+      ["-B", "-c", script, cluster.nodes[0].amqp.split(":")[1], PASSWORD],
+      { cwd },
+    );
+    const list = await browse(page, open, "sections");
+    await messagesIn(list).first().click();
+    for (const text of ["Properties of AMQP 1.0", "the subject", "plain words"]) await see(page, text);
+  },
+);
 
 story("a message deep in a queue is found by its text", async ({ page, open, call }) => {
   await call("PUT", "/api/queues/%2F/deep", { durable: true });
