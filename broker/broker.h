@@ -197,7 +197,7 @@ class Broker {
   size_t ResumeVoting();
   void EndAmnesia(replication::GroupId id);  // See replication::Group::EndAmnesia().
   // See replication::Group::FetchOnlyFrom().
-  void FetchOnlyFrom(replication::GroupId id, const raft::NodeSet& nodes);
+  void FetchOnlyFrom(replication::GroupId id, const raft::NodeSet& nodes, raft::Index applied);
   // Removes the lost nodes from the cluster, with the queues that existed only on them.
   absl::Status ForgetLost(const std::vector<replication::NodeId>& lost);
 

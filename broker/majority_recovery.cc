@@ -25,11 +25,13 @@ constexpr absl::Duration kLeadTimeout = absl::Seconds(10);
 constexpr absl::Duration kForgetTimeout = absl::Seconds(20);
 
 StrandedMember StrandedMemberOf(const Group& group, const std::vector<NodeId>& remaining) {
+  const Group::LogSummary log = group.SummariseLog();
   StrandedMember member{.group = group.group(),
-                        .last = group.LastEntry(),
+                        .applied_max = log.applied_max,
+                        .given_up = log.given_up,
+                        .last = log.last,
                         .is_whole = group.IsRunning() && group.IsComplete(),
                         .has_failed = !group.View().fault.empty(),
-                        .is_beyond_repair = group.IsBeyondRepair(),
                         .is_stranded = IsStranded(group, remaining),
                         .leads = group.leads(),
                         .is_empty = group.Members().empty()};
@@ -52,6 +54,7 @@ std::vector<StrandedMember> Broker::ListStranded(const std::vector<NodeId>& rema
       owner.ForEachGroup([&](const Group& group) {
         StrandedMember member = StrandedMemberOf(group, remaining);
         const bool is_suspect = member.is_stranded || member.is_amnesiac || !member.is_whole ||
+                                member.given_up > 0 ||
                                 (group.durability() != replication::Durability::kInMemory &&
                                  !owner.Trusts(group.leader()));
         if (member.is_empty ? member.is_amnesiac : is_suspect || also.contains(member.group))
@@ -114,9 +117,9 @@ void Broker::EndAmnesia(GroupId id) {
   });
 }
 
-void Broker::FetchOnlyFrom(GroupId id, const raft::NodeSet& nodes) {
+void Broker::FetchOnlyFrom(GroupId id, const raft::NodeSet& nodes, raft::Index applied) {
   node_->Do(node_->ShardOfGroup(id), [&](Shard& shard) {
-    if (Group* const group = shard.Find(id)) group->FetchOnlyFrom(nodes);
+    if (Group* const group = shard.Find(id)) group->FetchOnlyFrom(nodes, applied);
   });
 }
 

@@ -135,10 +135,11 @@ struct CriticalGroup {
 // This node's replica of a group that may have no majority after the loss of certain nodes.
 struct StrandedMember {
   cluster::GroupId group;
-  raft::EntryId last;        // Of its log.
-  bool is_whole = false;     // False: the replica fetches entries, or has failed.
+  raft::Index applied_max;  // This and the next: see replication::Group::LogSummary.
+  uint64_t given_up = 0;
+  raft::EntryId last;     // Of its log.
+  bool is_whole = false;  // False: the replica fetches entries, or has failed.
   bool has_failed = false;
-  bool is_beyond_repair = false;
   bool is_stranded = false;  // See broker/catalog/stranded.h.
   bool leads = false;
   bool is_amnesiac = false;

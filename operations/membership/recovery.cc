@@ -103,12 +103,14 @@ class Recovery {
       if (fetches.empty()) return true;
       for (const auto& [node, groups] : fetches) {
         api::GoOnAloneRequest request;
-        for (const GroupId group : groups) request.add_end_fetches(group.value());
+        for (const GroupId group : groups)
+          (*request.mutable_end_fetches())[group.value()] = plan->AppliedByOthers(group, node);
         for (const NodeId gone : lost) request.add_lost(gone.value());
         Tell(node, request).IgnoreError();  // The next plan shows the result.
       }
-      *plan = RecoveryPlan();
+      const RecoveryPlan earlier = std::exchange(*plan, {});
       status = MakePlan(member_list, lost, plan);
+      plan->KeepAwaited(earlier);
       plan->Select(names);
       return !status.ok();
     });
@@ -265,7 +267,8 @@ class Recovery {
       row.mutable_member()->set_last_index(member.last.index.value());
       row.mutable_member()->set_is_whole(member.is_whole);
       row.mutable_member()->set_has_failed(member.has_failed);
-      row.mutable_member()->set_is_beyond_repair(member.is_beyond_repair);
+      row.mutable_member()->set_applied_max(member.applied_max.value());
+      row.mutable_member()->set_given_up(member.given_up);
       row.mutable_member()->set_is_stranded(member.is_stranded);
       row.mutable_member()->set_leads(member.leads);
       for (const NodeId voter : member.voters) {
@@ -424,8 +427,8 @@ std::vector<api::GoneOn> GoOnAlone(const Context& context, const api::GoOnAloneR
   const api::ListStrandedRequest nodes = RequestFor(context.Nodes(), IdsOf<NodeId>(request.lost()));
   raft::NodeSet remaining;
   for (const uint64_t node : nodes.remaining()) remaining.Insert(NodeId(node));
-  for (const GroupId group : IdsOf<GroupId>(request.end_fetches()))
-    context.broker.FetchOnlyFrom(group, remaining);
+  for (const auto& [group, applied] : request.end_fetches())
+    context.broker.FetchOnlyFrom(GroupId(group), remaining, raft::Index(applied));
   if (request.groups().empty()) return {};
   return Recovery(context).GoOnHere(IdsOf<GroupId>(request.groups()),
                                     IdsOf<NodeId>(request.forget()));

@@ -28,17 +28,25 @@ bool RecoveryPlan::CompleteMajority(const Group& group,
   return missing <= 0;
 }
 
+// The longest log is first, so that the others can fetch from it. A failed replica answers no
+// fetch.
 cluster::NodeId RecoveryPlan::FindAwaited(const Group& group, Awaited awaited) {
+  cluster::NodeId found;
   for (const auto& [node, replica] : group.replicas) {
-    if (replica.is_whole || replica.is_beyond_repair || group.has_leader) continue;
-    if (!group.best.is_whole() || replica.last > group.replicas.at(group.best_at).last ||
-        (awaited == Awaited::kAnyFetch && !replica.has_failed))
-      return node;
+    if (replica.is_whole || group.has_leader) continue;
+    const bool is_needed = !group.best.is_whole() ||
+                           replica.last > group.replicas.at(group.best_at).last ||
+                           (awaited == Awaited::kAnyFetch && !replica.has_failed);
+    if (is_needed && (found.IsNone() || replica.last > group.replicas.at(found).last)) found = node;
   }
-  return {};
+  for (const auto& [node, replica] : group.replicas) {
+    if (replica.has_failed && !found.IsNone()) return node;
+  }
+  return found;
 }
 
 RecoveryPlan::Remedy RecoveryPlan::RemedyFor(const Group& group) const {
+  if (!group.best.is_whole()) return {.waits_for = FindAwaited(group, Awaited::kAnyFetch)};
   if (group.best.is_stranded() && !group.has_leader) {
     const cluster::NodeId awaited = FindAwaited(group, Awaited::kLongerLog);
     return awaited.IsNone() ? Remedy{.goes_on_alone = group.best_at} : Remedy{.waits_for = awaited};
@@ -89,7 +97,10 @@ void RecoveryPlan::Add(cluster::NodeId node, const admin::v1::StrandedGroup& see
                             .is_whole = member.is_whole() || !seen.has_member(),
                             .is_amnesiac = seen.is_amnesiac(),
                             .has_failed = member.has_failed(),
-                            .is_beyond_repair = member.is_beyond_repair(),
+                            .applied_max = member.applied_max() > 0 || !member.is_whole()
+                                               ? member.applied_max()
+                                               : member.last_index(),
+                            .given_up = member.given_up(),
                             .has_older_version = member.is_whole() && member.voters().empty()};
   }
   if (!seen.has_member()) return;
@@ -137,13 +148,15 @@ std::optional<std::string> RecoveryPlan::WhyCatalogWaits(
 std::string RecoveryPlan::WhyWaiting(const Group& group, cluster::NodeId node,
                                      const std::string& name, Stage stage) {
   if (group.replicas.at(node).has_failed) {
-    return absl::StrCat("its longest log is on ", name,
+    return absl::StrCat("it needs its log on ", name,
                         ", whose replica has stopped. Correct the cause that group.failed names "
                         "there, restart that node, and repeat the command without a node. Or stop "
                         "it and name it as lost; that gives up all its data");
   }
   if (stage == Stage::kPlanned)
-    return absl::StrCat("would continue after ", name, " has fetched what the other nodes have");
+    return absl::StrCat(
+        "would continue after ", name,
+        " has fetched what the other nodes have; damaged entries that none has would be lost");
   return absl::StrCat("it waits while ", name,
                       " fetches damaged entries; repeat the command later, and name only nodes "
                       "that are still members");
@@ -156,6 +169,22 @@ RecoveryPlan::GroupsByNode RecoveryPlan::AwaitedFetches() const {
     if (!node.IsNone() && !group.replicas.at(node).has_failed) fetches[node].push_back(id);
   }
   return fetches;
+}
+
+uint64_t RecoveryPlan::AppliedByOthers(cluster::GroupId id, cluster::NodeId node) const {
+  uint64_t applied = 0;
+  for (const auto& [other, replica] : groups_.at(id).replicas)
+    applied = std::max(applied, other == node || replica.given_up > 0 ? 0 : replica.applied_max);
+  return applied;
+}
+
+void RecoveryPlan::KeepAwaited(const RecoveryPlan& earlier) {
+  for (const auto& [id, before] : earlier.groups_) {
+    if (!before.was_awaited && earlier.RemedyFor(before).waits_for.IsNone()) continue;
+    Group& group = groups_[id];
+    group.was_awaited = true;
+    if (group.row.type().empty()) group.row = before.row;
+  }
 }
 
 RecoveryPlan::GroupsByNode RecoveryPlan::QueuesByNode() const {
@@ -205,15 +234,25 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
     } else if (group.lacks_replica && group.best_at.IsNone()) {
       row.set_result("lost: no node has a replica; delete the queue and declare it again");
     } else if (!remedy.waits_for.IsNone()) {
-      row.set_result(WhyWaiting(group, remedy.waits_for, member_list.NameOf(remedy.waits_for), stage));
+      row.set_result(
+          WhyWaiting(group, remedy.waits_for, member_list.NameOf(remedy.waits_for), stage));
     } else if (remedy.needs_operator) {
       row.set_result("it has no leader, and no member is lost; see resume_voting");
     } else if (!group.has_leader && std::ranges::any_of(group.replicas, is_on_older_node)) {
       row.set_result(
           "it has no leader, and a node with an older version does not report whether its replica "
           "can vote; if this lasts, upgrade that node and repeat the command");
+    } else if (group.was_awaited) {
+      row.set_result("ok");
     } else {
       continue;  // The group has a majority without the lost nodes.
+    }
+    for (const auto& [node, replica] : group.replicas) {
+      if (replica.given_up == 0) continue;
+      absl::StrAppend(row.mutable_result(), "; after damage, ", member_list.NameOf(node),
+                      " has lost ", replica.given_up,
+                      " entries of its log with their messages, and possibly all later ones since "
+                      "its last snapshot");
     }
     rows.push_back(std::move(row));
   }

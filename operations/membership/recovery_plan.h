@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,7 +11,6 @@
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/records/records.h"
 #include "proto/admin.pb.h"
-#include <optional>
 
 namespace warren::operations {
 
@@ -47,6 +47,9 @@ class RecoveryPlan {
   using GroupsByNode = std::map<cluster::NodeId, std::vector<cluster::GroupId>>;
   GroupsByNode QueuesByNode() const;
   GroupsByNode AwaitedFetches() const;
+  uint64_t AppliedByOthers(cluster::GroupId id, cluster::NodeId node) const;
+  // Groups that have waited in the earlier plan get a row, even if they need nothing more.
+  void KeepAwaited(const RecoveryPlan& earlier);
 
   using Voters = std::map<cluster::GroupId, std::vector<cluster::NodeId>>;
   Voters VotersToResume() const;
@@ -62,7 +65,8 @@ class RecoveryPlan {
     bool is_whole = false;
     bool is_amnesiac = false;
     bool has_failed = false;
-    bool is_beyond_repair = false;
+    uint64_t applied_max = 0;
+    uint64_t given_up = 0;
     bool has_older_version = false;  // It does not report whether it is an amnesiac.
   };
   struct Group {
@@ -72,6 +76,7 @@ class RecoveryPlan {
     admin::v1::StrandedGroup::Member view;  // The best one that names the voters.
     std::map<cluster::NodeId, Replica> replicas;
     bool has_leader = false;
+    bool was_awaited = false;
     bool is_gone = false;
     bool lacks_replica = false;
     std::string fault;

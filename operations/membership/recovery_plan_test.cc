@@ -43,11 +43,10 @@ class RecoveryPlanTest : public ::testing::Test {
     row.mutable_member()->mutable_voters()->Add(voters.begin(), voters.end());
     plan_.Add(cluster::NodeId(node), row);
   }
-  enum class Is : uint8_t { kFetching, kBeyondRepair, kFailed };
+  enum class Is : uint8_t { kFetching, kFailed };
   void AddIncomplete(uint64_t node, uint64_t last_term, Is is) {
     admin::v1::StrandedGroup row = Report();
     row.mutable_member()->set_last_term(last_term);
-    row.mutable_member()->set_is_beyond_repair(is == Is::kBeyondRepair);
     row.mutable_member()->set_has_failed(is == Is::kFailed);
     plan_.Add(cluster::NodeId(node), row);
   }
@@ -117,10 +116,14 @@ TEST_F(RecoveryPlanTest, AStrandedGroupWaitsOnlyForALongerLogThatCanBeRepaired) 
   AddIncomplete(2, 2, Is::kFetching);
   EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
   EXPECT_THAT(plan_.AwaitedFetches(), At(2));
-  AddIncomplete(2, 2, Is::kBeyondRepair);
-  EXPECT_THAT(plan_.QueuesByNode(), At(1));
   AddIncomplete(2, 1, Is::kFetching);
   EXPECT_THAT(plan_.QueuesByNode(), At(1));
+}
+
+TEST_F(RecoveryPlanTest, IfAllReplicasFetchTheLongestLogIsFirst) {
+  AddIncomplete(1, 1, Is::kFetching);
+  AddIncomplete(2, 2, Is::kFetching);
+  EXPECT_THAT(plan_.AwaitedFetches(), At(2));
 }
 
 TEST_F(RecoveryPlanTest, AFailedReplicaIsNoVoter) {

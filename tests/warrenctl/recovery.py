@@ -283,12 +283,29 @@ class DamagedSurvivor(WithRecovery):
             publish(self.b, "q", body, **QUORUM)
         self.b.stop()
         self.c.kill()
-        for file in pathlib.Path(self.b.data).rglob("*"):
-            if file.is_file() and (at := file.read_bytes().find(b"damaged later")) >= 0:
+        self.damage(self.b, b"damaged later")
+        self.start(self.a, self.b)
+        await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
+        self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok; .* has lost 1 entries")
+        await_that(lambda: messages(self.a).get("q") in (3, 4), "the queue is back")
+
+    def test_a_backlog_loses_only_its_damaged_message(self):
+        publish(self.b, "q", b"all have it", **QUORUM)
+        self.nodes.await_votes()
+        self.a.stop()
+        self.b.client().publish_confirmed("q", [b"order %03d" % number + bytes(90_000) for number in range(400)])
+        self.b.stop()
+        self.c.kill()
+        self.damage(self.b, b"order 003")
+        self.start(self.a, self.b)
+        await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
+        self.assertIn("has lost 1 entries", self.a.ctl("recover_majority", self.c.name, "--for-good"))
+        await_that(lambda: (messages(self.a).get("q") or 0) >= 400, "the queue is back")
+
+    @staticmethod
+    def damage(node, text):
+        for file in pathlib.Path(node.data).rglob("*"):
+            if file.is_file() and (at := file.read_bytes().find(text)) >= 0:
                 with file.open("r+b") as opened:
                     opened.seek(at)
                     opened.write(b"XXXX")
-        self.start(self.a, self.b)
-        await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
-        self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok")
-        await_that(lambda: messages(self.a).get("q") == 3, "the queue is back")

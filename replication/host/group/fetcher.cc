@@ -180,7 +180,8 @@ base::IntervalSet Fetcher::Unobtainable() const {
   return lacking_;
 }
 
-void Fetcher::RelyOnlyOn(const raft::NodeSet& nodes) {
+void Fetcher::RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied) {
+  applied_by_others_ = applied;
   for (Source& source : sources_) source.is_lost = !nodes.Contains(source.node);
 }
 

@@ -64,10 +64,12 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
-  // Returns whether an unobtainable entry is part of the snapshot.
-  bool IsBeyondRepair() const { return Unobtainable().First().value_or(UINT64_MAX) <= base_.value(); }
-  // Call if all other nodes are lost. Unobtainable() then needs no report from them.
-  void RelyOnlyOn(const raft::NodeSet& nodes);
+  // Call if all other nodes are lost. Unobtainable() then needs no report from them. No replica on
+  // `nodes` may have applied an entry above `applied`.
+  void RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied);
+  std::optional<raft::Index> applied_by_others() const {
+    return applied_by_others_;
+  }  // After that.
   // Returns the missing entries that a replica on each of these nodes has reported not to have. A
   // node without a replica proves nothing, because its replica may have moved.
   base::IntervalSet LackedBy(const raft::NodeSet& nodes) const;
@@ -109,6 +111,7 @@ class Fetcher {
   base::IntervalSet lacking_;  // Wanted or asked.
   base::IntervalSet storing_;
   std::map<uint64_t, Asked> asked_;
+  std::optional<raft::Index> applied_by_others_;
   std::vector<Source> sources_;
   size_t next_source_ = 0;
   uint64_t dead_ = 0;

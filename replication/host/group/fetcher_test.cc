@@ -130,9 +130,9 @@ TEST_F(FetcherTest, ASilentMemberIsAwaitedUntilItIsDeclaredLost) {
     Poll(fetcher);
     Answer(fetcher, {});
     EXPECT_TRUE(fetcher.Unobtainable().empty());
-    fetcher.RelyOnlyOn({NodeId(2)});
+    fetcher.RelyOnlyOn({NodeId(2)}, raft::Index(7));
     EXPECT_EQ(fetcher.Unobtainable(), Set({{index, index}}));
-    EXPECT_EQ(fetcher.IsBeyondRepair(), index == 50);
+    EXPECT_EQ(fetcher.applied_by_others(), raft::Index(7));
   }
 }
 

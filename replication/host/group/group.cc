@@ -335,10 +335,11 @@ raft::NodeSet Group::Members() const {
   return found->snapshot->membership.AllMembers();
 }
 
-raft::EntryId Group::LastEntry() const {
-  if (core_.has_value()) return core_->last();
+Group::LogSummary Group::SummariseLog() const {
+  if (core_.has_value()) return {core_->last(), core_->last().index, repair_.given_up()};
   const auto found = ports_->log().Describe(id_);
-  return found.ok() ? found->last : raft::EntryId();
+  if (!found.ok()) return {};
+  return {found->last, std::max(found->base.id.index, applied_.index()), repair_.given_up()};
 }
 
 bool Group::WantsTick() const { return IsRunning() && (core_->WantsTick() || MustHandOver()); }

@@ -145,8 +145,9 @@ class Group final : public GroupHandle {
   bool EndAmnesia();  // The same without the wait, if a voter is known to be lost.
   // For the permanent loss of a majority. Read raft::GoOnAlone first.
   raft::StepResult GoOnAlone();
-  // Call if all other nodes are lost. If only those had a missing entry, the log ends before it.
-  void FetchOnlyFrom(const raft::NodeSet& nodes);
+  // Call if all other nodes are lost. Entries that only those had become empty. But if another
+  // replica may have applied such an entry, as it has up to `applied`, the log ends before it.
+  void FetchOnlyFrom(const raft::NodeSet& nodes, raft::Index applied);
 
   // ---- Linearizable reads, for the machine of the leader
 
@@ -209,9 +210,12 @@ class Group final : public GroupHandle {
   // Returns false while this replica is mending or installs a snapshot. The repair of a running
   // replica does not count: only reads of the damaged entries wait for it.
   bool IsComplete() const { return core_.has_value() && !repair_.IsInstalling(); }
-  // Returns true if this replica cannot become complete without the snapshot of a leader.
-  bool IsBeyondRepair() const { return repair_.fetcher() && repair_.fetcher()->IsBeyondRepair(); }
-  raft::EntryId LastEntry() const;  // Also available while mending, and after a failure.
+  struct LogSummary {
+    raft::EntryId last;
+    raft::Index applied_max;  // No later entry is part of this replica's state.
+    uint64_t given_up = 0;    // Entries that were emptied or removed after damage, since the start.
+  };
+  LogSummary SummariseLog() const;  // Also while mending, and after a failure.
   // The entries that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
   const base::IntervalSet& lost() const { return repair_.lost(); }

@@ -23,7 +23,8 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || storage_ != Storage::kOnDisk || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
-  const raft::StepResult result = Step(raft::ProposeConfigChange{.change = change, .clock = TimeOfOwnEntries()});
+  const raft::StepResult result =
+      Step(raft::ProposeConfigChange{.change = change, .clock = TimeOfOwnEntries()});
   // Pump() repeats a refused promotion. Scheduling it after a refusal would never let it rest.
   if (core_->HasOutput()) ports_->Touch(id_);
   return result;
@@ -122,9 +123,9 @@ raft::StepResult Group::GoOnAlone() {
   return Step(raft::GoOnAlone{.clock = TimeOfOwnEntries()});
 }
 
-void Group::FetchOnlyFrom(const raft::NodeSet& nodes) {
+void Group::FetchOnlyFrom(const raft::NodeSet& nodes, raft::Index applied) {
   if (repair_.fetcher() == nullptr) return;
-  repair_.fetcher()->RelyOnlyOn(nodes);
+  repair_.fetcher()->RelyOnlyOn(nodes, applied);
   ports_->Touch(id_);
 }
 

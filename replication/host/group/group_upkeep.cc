@@ -188,7 +188,7 @@ void Group::RepeatFailedReads() {
 
 // No member can provide the remaining entries. If they are above the snapshot, they may never have
 // been committed: the log then ends before them, and this replica is amnesiac. A group with one
-// member continues without the lost entries.
+// member continues without the lost entries, and so does one after FetchOnlyFrom().
 void Group::MaybeAcceptLoss() {
   if (core_.has_value() || repair_.fetcher() == nullptr) return;
   // Such a group has its state, and OnRead() deals with lost entries when they are needed.
@@ -205,7 +205,7 @@ void Group::MaybeAcceptLoss() {
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
   const bool all_uncommitted = *lost.First() > found->base.id.index.value();
-  if (!IsOnlyMember(*found) && !all_uncommitted) return;
+  if (!IsOnlyMember(*found) && !all_uncommitted && !repair_.fetcher()->applied_by_others()) return;
   if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
 }
 
@@ -216,7 +216,16 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   PendingWrite pending;
   pending.write.group = id_;
   const auto above = found.missing.NextRun(found.base.id.index.value() + 1);
-  if (!IsOnlyMember(found) && above.has_value()) {
+  const std::optional<raft::Index> applied = repair_.fetcher()->applied_by_others();
+  const bool keeps_later =
+      IsOnlyMember(found) || (applied && above && above->first > applied->value());
+  base::IntervalSet needed = repair_.fetcher()->Unobtainable();
+  needed.IntersectWith(found.missing);
+  if (applied) repair_.given_up() += needed.size();
+  needed.EraseRange(found.base.id.index.value() + 1, base::IntervalSet::kPositionMax);
+  needed.IntersectWith(found.live);
+  if (!keeps_later && above.has_value()) {
+    if (applied) repair_.given_up() += found.last.index.value() - above->first;
     pending.write.hard_state = found.hard_state;
     pending.write.hard_state->amnesiac = true;
     pending.write.truncate_from = raft::Index(above->first);
@@ -243,7 +252,10 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
     writes_.Push(std::move(replaced));
   }
   WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
-  return StartWithCompleteLog();
+  WARREN_RETURN_IF_ERROR(StartWithCompleteLog());
+  // Otherwise no other replica could ever complete a copy of the snapshot.
+  if (applied) ReplaceLostEntries(needed, found.terms);
+  return absl::OkStatus();
 }
 
 std::optional<base::MonotonicTime> Group::NextPump() const {

@@ -61,6 +61,8 @@ class Repair {
 
   // The entries that no member has any more.
   base::IntervalSet& lost() { return lost_; }
+  uint64_t& given_up() { return given_up_; }  // See Group::LogSummary.
+  uint64_t given_up() const { return given_up_; }
   const base::IntervalSet& lost() const { return lost_; }
 
  private:
@@ -71,6 +73,7 @@ class Repair {
   raft::SnapshotRef incomplete_install_;
   uint32_t unstored_installs_ = 0;
   base::IntervalSet lost_;
+  uint64_t given_up_ = 0;
 };
 
 }  // namespace warren::replication
