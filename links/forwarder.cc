@@ -242,7 +242,9 @@ void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoin
   headers.Erase("BCC");
   headers.Erase(broker::kOnlyQueuesHeader);
   const bool limits_copies = options_.queue && !options_.is_move;
-  if (run_->Supports(options_.end, broker::kLinksCapability) && !is_planted) {
+  const bool selects_queues = run_->Supports(options_.end, broker::kLinksCapability);
+  // Over AMQP 1.0, only its report shows that the destination is Warren.
+  if ((selects_queues || !message.only_queues.empty()) && !is_planted) {
     if (!message.only_queues.empty()) {
       headers.Set(broker::kOnlyQueuesHeader, message.only_queues);
       outgoing->mandatory = true;
@@ -301,7 +303,9 @@ void Forwarder::OnReturned(const client::ReturnedView& returned) {
                         {{"messages", uncheckable_}, {"why", why_nacked_}});
   }
   const amqp::Array* const names = queues == nullptr ? nullptr : queues->AsArray();
-  if (names != nullptr && !names->empty() && !options_.is_move) (*message)->only_queues = *names;
+  if (names == nullptr || options_.is_move) return;
+  if (!names->empty() || !run_->Supports(options_.end, broker::kLinksCapability))
+    (*message)->only_queues = *names;
 }
 
 void Forwarder::OnConfirmed(const client::ConfirmRange& range) {

@@ -310,6 +310,13 @@ boost::json::object ShovelLogic::Describe() const {
 // ---- Messages -----------------------------------------------------------------------------------
 
 bool ShovelLogic::Prepare(const client::DeliveryView& message, client::Message* outgoing) {
+  if (keys_.source.is_amqp10() && warning_.empty() &&
+      message.properties.find("x-stream-offset") != std::string_view::npos) {
+    warning_ =
+        "with amqp10, a source stream keeps no position: after an interruption, the shovel begins "
+        "at its x-stream-offset again, and skips or repeats messages; use amqp091";
+    run_->log().Warning("shovel.no_position", {{"address", source_queue_}});
+  }
   const cluster::ShovelEnd& to = keys_.destination;
   if (to.queue && !to.is_amqp10()) {
     outgoing->routing_key = *to.queue;

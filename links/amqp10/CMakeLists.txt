@@ -3,7 +3,7 @@ warren_library(
   EXCEPTIONS
   SOURCES client.cc translated_channel.cc translated_messages.cc translating_stream.cc translator.cc
   DEPS
-    warren::amqp10_conversion warren::amqp10_frames warren::amqp_client warren::broker_message absl::status
+    warren::amqp10_conversion warren::amqp10_frames warren::amqp_client warren::broker_message absl::btree absl::status
     absl::statusor absl::strings absl::time Boost::headers)
 
 warren_test(

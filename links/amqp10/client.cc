@@ -9,6 +9,7 @@
 #include "amqp/sasl.h"
 #include "amqp/wire.h"
 #include "base/text/text.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::links {
 namespace {
@@ -50,7 +51,11 @@ Amqp10Client::Fault Amqp10Client::Fault::Of(const Value& error) {
   Fault fault;
   fault.condition = fields.Bytes().value_or("").substr(0, kTextBytesMax);
   fault.text = fields.Bytes().value_or("").substr(0, kTextBytesMax);
-  fault.has_reason = fields.Any().Find("reason").has_value();
+  const Value info = fields.Any();
+  fault.has_reason = info.Find("reason").has_value();
+  if (info.Find(broker::kOnlyQueuesHeader))
+    fault.only_queue =
+        info.Find("queue").value_or(Value()).AsText().value_or("").substr(0, amqp::kShortStringMax);
   return fault;
 }
 
@@ -354,9 +359,8 @@ void Amqp10Client::Detach(LinkId id) {
   Session& session = sessions_.at(id.session);
   session.links.at(id.handle).is_detaching = true;
   DropWaiting(session, id.handle);
-  for (Unsettled& each : session.unsettled) {
-    if (each.handle == id.handle) each.number = 0;
-  }
+  absl::erase_if(session.unsettled,
+                 [id](const auto& each) { return each.second.handle == id.handle; });
   Write(id.session, Code::kDetach, [id](Writer& writer) {
     writer.Uint(id.handle);
     writer.Bool(true);
@@ -493,11 +497,12 @@ size_t Amqp10Client::SendFrames(LinkId id, uint64_t number, std::string_view hea
     if (sent == 0) {
       --link.credit;
       ++link.count;
+      if (number != 0)
+        session.unsettled.emplace_hint(session.unsettled.end(), session.next_delivery_id,
+                                       Unsettled{id.handle, number});
       ++session.next_delivery_id;
-      if (number != 0 || !session.unsettled.empty())
-        session.unsettled.PushBack({id.handle, number});
     }
-    const uint32_t delivery_id = session.next_delivery_id - 1;
+    const auto delivery_id = static_cast<uint32_t>(session.next_delivery_id - 1);
     const size_t at = Write(id.session, Code::kTransfer, [&](Writer& writer) {
       std::array<char, sizeof(delivery_id)> tag = {};
       amqp::PutInteger(tag.data(), delivery_id);
@@ -546,10 +551,10 @@ void Amqp10Client::OnDisposition(SessionId id, const frames::Disposition& dispos
       (!disposition.is_settled && (code < Code::kAccepted || code > Code::kModified)))
     return;
   Session& session = sessions_.at(id);
-  const auto oldest = static_cast<uint32_t>(session.next_delivery_id - session.unsettled.size());
-  const int64_t first = static_cast<int32_t>(disposition.first - oldest);
-  const int64_t end = std::min(first + (disposition.last - disposition.first) + 1,
-                               static_cast<int64_t>(session.unsettled.size()));
+  const auto next = static_cast<int64_t>(session.next_delivery_id);
+  const int64_t first =
+      next + static_cast<int32_t>(disposition.first - static_cast<uint32_t>(next));
+  const int64_t last = first + (disposition.last - disposition.first);
   if (!disposition.is_settled) {
     Write(id, Code::kDisposition, [&disposition](Writer& writer) {
       writer.Bool(false);
@@ -558,13 +563,14 @@ void Amqp10Client::OnDisposition(SessionId id, const frames::Disposition& dispos
       writer.Bool(true);
     });
   }
-  for (int64_t at = std::max<int64_t>(first, 0); at < end && FindOpen(id) != nullptr; ++at) {
-    const Unsettled message = std::exchange(session.unsettled[static_cast<size_t>(at)], {});
-    if (message.number != 0)
-      listener_.OnOutcome({id, message.handle}, message.number, disposition.state);
+  while (FindOpen(id) != nullptr) {
+    const auto found =
+        session.unsettled.lower_bound(static_cast<uint64_t>(std::max<int64_t>(first, 0)));
+    if (found == session.unsettled.end() || static_cast<int64_t>(found->first) > last) return;
+    const Unsettled message = found->second;
+    session.unsettled.erase(found);
+    listener_.OnOutcome({id, message.handle}, message.number, disposition.state);
   }
-  while (!session.unsettled.empty() && session.unsettled.front().number == 0)
-    session.unsettled.PopFront();
 }
 
 }  // namespace warren::links

@@ -8,12 +8,12 @@
 #include <string>
 #include <string_view>
 
+#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 
 #include "amqp/client/options.h"
-#include "base/containers/ring.h"
 #include "base/monotonic_time.h"
 #include "protocols/amqp10/frames.h"
 
@@ -58,6 +58,8 @@ class Amqp10Client {
     std::string condition = {};
     std::string text = {};
     bool has_reason = false;  // A queue has refused a message, as RabbitMQ 4.3 reports it.
+    std::string only_queue =
+        {};  // Its name, if Warren says that all other queues have the message.
   };
   struct Delivery {
     uint32_t id = 0;
@@ -139,7 +141,7 @@ class Amqp10Client {
   };
   struct Unsettled {
     uint32_t handle = 0;
-    uint64_t number = 0;  // 0 if it is settled.
+    uint64_t number = 0;
   };
   struct Session {
     bool is_begun = false;
@@ -149,11 +151,11 @@ class Amqp10Client {
     uint32_t incoming_window = 0;
     uint32_t next_outgoing_id = 0;
     uint32_t remote_window = 0;
-    uint32_t next_delivery_id = 0;
+    uint64_t next_delivery_id = 0;
     std::map<uint32_t, Link> links = {};
     std::map<uint32_t, uint32_t> handles = {};  // From the server's to ours.
     std::deque<Waiting> waiting = {};
-    base::Ring<Unsettled> unsettled = {};  // Ends before next_delivery_id.
+    absl::btree_map<uint64_t, Unsettled> unsettled = {};  // By delivery id.
   };
 
   size_t ReceiveOne(std::string_view bytes);

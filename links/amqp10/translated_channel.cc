@@ -186,17 +186,13 @@ void TranslatedChannel::Flush() {
   if (state_ != State::kOpen) return;
   SendConfirms();
   SendOutcomes();
-  std::erase_if(consumers_, [this](const auto& each) {
-    const auto& [handle, consumer] = each;
+  for (const auto& [handle, consumer] : consumers_) {
     const LinkId link{session_, handle};
     const uint32_t wanted = consumer.prefetch - std::min(consumer.prefetch, consumer.unsettled);
     if (consumer.state == Consumer::State::kRunning && wanted > 0 &&
         client_.CreditOf(link) <= wanted / 2)
       client_.SetCredit(link, wanted);
-    const bool is_done = consumer.state == Consumer::State::kStopped && consumer.unsettled == 0;
-    if (is_done) client_.Detach(link);
-    return is_done;
-  });
+  }
 }
 
 // ---- Queues
@@ -281,11 +277,24 @@ void TranslatedChannel::OnManagementAnswer(std::string_view message) {
 // ---- Consuming
 
 void TranslatedChannel::Consume(const amqp::BasicConsume& method) {
+  const auto body = method.arguments.Has(broker::kSectionsHeader)
+                        ? TranslatedMessages::Body::kSections
+                        : TranslatedMessages::Body::kConverted;
+  const uint32_t prefetch = prefetch_ == 0 || method.no_ack ? kCreditWithoutPrefetch : prefetch_;
+  const std::string address = AddressOf("", method.queue);
+  for (auto& [handle, earlier] : consumers_) {
+    if (earlier.address != address) continue;
+    earlier.tag = method.consumer_tag;
+    earlier.body = body;
+    earlier.prefetch = prefetch;
+    earlier.state = Consumer::State::kRunning;
+    return Answer(amqp::BasicConsumeOk{.consumer_tag = method.consumer_tag});
+  }
   // A link's name must be unique at some brokers, so a generated tag is not used.
   const bool is_named = !method.consumer_tag.starts_with("warren.");
   const std::optional<LinkId> link = client_.Attach(
       session_, {.name = std::string(is_named ? method.consumer_tag : ""),
-                 .address = AddressOf("", method.queue),
+                 .address = address,
                  .receives = true,
                  .is_settled = method.no_ack,
                  .filters = TranslateArguments(
@@ -298,12 +307,11 @@ void TranslatedChannel::Consume(const amqp::BasicConsume& method) {
                  .properties = TranslateArguments(method.arguments,
                                                   {{"x-priority", "rabbitmq:priority"}}, false)});
   if (!link) return Close(ReplyCode::kResourceError, "the server allows too few links");
-  consumers_[link->handle] = {
-      .tag = std::string(method.consumer_tag),
-      .acknowledges = !method.no_ack,
-      .body = method.arguments.Has(broker::kSectionsHeader) ? TranslatedMessages::Body::kSections
-                                                            : TranslatedMessages::Body::kConverted,
-      .prefetch = prefetch_ == 0 || method.no_ack ? kCreditWithoutPrefetch : prefetch_};
+  consumers_[link->handle] = {.address = address,
+                              .tag = std::string(method.consumer_tag),
+                              .acknowledges = !method.no_ack,
+                              .body = body,
+                              .prefetch = prefetch};
 }
 
 void TranslatedChannel::Cancel(const amqp::BasicCancel& method) {
@@ -314,6 +322,7 @@ void TranslatedChannel::Cancel(const amqp::BasicCancel& method) {
   if (found == consumers_.end())
     return method.nowait ? void()
                          : Answer(amqp::BasicCancelOk{.consumer_tag = method.consumer_tag});
+  found->second.stopping_ticks = 0;
   found->second.state = method.nowait ? Consumer::State::kStopped : Consumer::State::kStopping;
   client_.SetCredit({session_, found->first}, 0, Amqp10Client::Asks::kEcho);
 }
@@ -323,9 +332,11 @@ void TranslatedChannel::OnFlow(LinkId link) {
     Stop(found->second);
 }
 
-// Not all servers answer an echo. A message that arrives later is released.
+// RabbitMQ and Warren answer an echo, but not all servers do. A message that arrives later is
+// released.
 void TranslatedChannel::Tick() {
   constexpr uint32_t kStoppingTicksMax = 4;
+  if (context_.has_management) return;
   for (auto& [handle, consumer] : consumers_) {
     if (consumer.state == Consumer::State::kStopping &&
         ++consumer.stopping_ticks > kStoppingTicksMax)
@@ -358,7 +369,8 @@ void TranslatedChannel::OnMessage(LinkId link, const Amqp10Client::Delivery& del
                            .exchange = content.exchange,
                            .routing_key = content.routing_key});
   WriteContent(content.properties, content.body);
-  unacknowledged_.PushBack({link.handle, delivery.id, delivery.is_settled});
+  unacknowledged_.emplace_hint(unacknowledged_.end(), tag,
+                               Unacknowledged{link.handle, delivery.id, delivery.is_settled});
   ++consumer.unsettled;
   if (!consumer.acknowledges) Settle(tag, /*multiple=*/false, frames::Code::kAccepted);
 }
@@ -372,18 +384,17 @@ void TranslatedChannel::WriteContent(std::string_view properties, std::string_vi
 }
 
 void TranslatedChannel::Settle(uint64_t tag, bool multiple, frames::Code outcome) {
-  const uint64_t oldest = next_tag_ - unacknowledged_.size();
-  for (uint64_t each = multiple ? oldest : std::max(tag, oldest); each <= tag && each < next_tag_;
-       ++each) {
-    Unacknowledged& message = unacknowledged_[each - oldest];
-    if (std::exchange(message.is_done, true)) continue;
+  const auto begin = multiple ? unacknowledged_.begin() : unacknowledged_.lower_bound(tag);
+  const auto end = unacknowledged_.upper_bound(tag);
+  for (auto each = begin; each != end; ++each) {
+    const Unacknowledged& message = each->second;
     --consumers_.at(message.handle).unsettled;
     if (message.is_settled) continue;
     if (!settled_ || settled_as_ != outcome || settled_->last + 1 != message.id) SendOutcomes();
     settled_ = Range{settled_ ? settled_->first : message.id, message.id};
     settled_as_ = outcome;
   }
-  while (!unacknowledged_.empty() && unacknowledged_.front().is_done) unacknowledged_.PopFront();
+  unacknowledged_.erase(begin, end);
 }
 
 void TranslatedChannel::SendOutcomes() {
@@ -460,7 +471,12 @@ void TranslatedChannel::OnOutcome(uint64_t number, const amqp10::Value& outcome)
                                 : "not accepted; probably no queue is bound";
     Write(amqp::BasicReturn{.reply_code = broker::kRefusalReportCode,
                             .reply_text = std::string_view(why).substr(0, amqp::kShortStringMax)});
-    WriteContent(amqp::Properties().Encode(), {});
+    amqp::Properties report;
+    report.headers = amqp::Table{
+        {std::string(broker::kPublishNumberHeader), static_cast<int64_t>(number)},
+        {std::string(broker::kRefusedByHeader),
+         fault.only_queue.empty() ? amqp::Array() : amqp::Array{amqp::Value(fault.only_queue)}}};
+    WriteContent(report.Encode(), {});
   }
   Write(amqp::BasicNack{.delivery_tag = number});
 }

@@ -7,11 +7,12 @@
 #include <optional>
 #include <string>
 
+#include "absl/container/btree_map.h"
+
 #include "amqp/client/confirm_window.h"
 #include "amqp/frame.h"
 #include "amqp/methods.h"
 #include "amqp/reply.h"
-#include "base/containers/ring.h"
 #include "links/amqp10/client.h"
 #include "links/amqp10/translated_messages.h"
 
@@ -37,7 +38,8 @@ struct Translation {
 //   queue.declare    A request to /management, if the server has that. A destination checks that
 //                    the queue exists by attaching to it.
 //   basic.consume    A link whose credit keeps the unsettled messages below the prefetch count.
-//   basic.cancel     The credit is withdrawn. The link ends when its messages are settled.
+//   basic.cancel     The credit is withdrawn. The link stays for the next consumer of its address,
+//                    because a temporary queue or a position in a stream would end with it.
 //   basic.publish    A link for each address. `accepted` becomes an ack; an error about the content
 //                    closes the channel; other outcomes become a nack.
 //
@@ -74,6 +76,7 @@ class TranslatedChannel {
 
  private:
   struct Consumer {
+    std::string address = {};
     std::string tag = {};
     bool acknowledges = true;
     TranslatedMessages::Body body = {};
@@ -87,7 +90,6 @@ class TranslatedChannel {
     uint32_t handle = 0;
     uint32_t id = 0;
     bool is_settled = false;  // By the server.
-    bool is_done = false;
   };
   struct Range {
     uint64_t first = 0;
@@ -136,8 +138,8 @@ class TranslatedChannel {
   std::optional<Management> management_;
 
   uint32_t prefetch_ = 0;
-  std::map<uint32_t, Consumer> consumers_;  // By handle.
-  base::Ring<Unacknowledged> unacknowledged_;
+  std::map<uint32_t, Consumer> consumers_;                    // By handle.
+  absl::btree_map<uint64_t, Unacknowledged> unacknowledged_;  // By tag.
   uint64_t next_tag_ = 1;
   std::optional<Range> settled_;  // Delivery ids that are not sent yet.
   frames::Code settled_as_ = frames::Code::kAccepted;

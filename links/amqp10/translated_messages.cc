@@ -28,6 +28,8 @@ TranslatedMessages::Sent TranslatedMessages::ToServer(const Published& message, 
     bytes_ =
         from_amqp091_.Convert(message.exchange, message.routing_key, properties, body, options);
     body_ = envelope.AfterFirstPrefix(body).Flatten();
+  } else if (broker::HasSections(message.properties)) {
+    return {{}, message_.view()};  // The server decides about what the source has accepted.
   } else {
     bytes_ = from_amqp091_.Convert(message.exchange, message.routing_key, properties,
                                    base::BytesChain(message_), options);
@@ -53,13 +55,15 @@ TranslatedMessages::Received TranslatedMessages::ToClient(std::string_view messa
                           {.properties_bytes_max = kPropertiesBytesMax, .is_published = true});
   const amqp10::Header header = amqp10::Header::Of(is_valid ? sections.header : amqp10::Value());
   const uint64_t failures = header.delivery_count.AsUnsigned().value_or(0);
-  const bool has_sections = body == Body::kSections && is_valid && sections.body_sections > 0;
+  const bool has_sections = body == Body::kSections && (!is_valid || sections.body_sections > 0);
   body_ = has_sections ? message_ : converted.body;
   Received received{{converted.exchange, converted.routing_key, converted.properties, body_.view()},
                     failures > 0 || header.first_acquirer.AsBool() == false};
   std::string_view& properties = received.content.properties;
   // RabbitMQ before 4.3 has an annotation, which counts all returns.
-  if (failures > 0 && !sections.message_annotations.Find(kCountHeader)) {
+  const amqp10::Value count =
+      sections.message_annotations.Find(kCountHeader).value_or(amqp10::Value());
+  if (failures > count.AsUnsigned().value_or(static_cast<uint64_t>(count.AsSigned().value_or(0)))) {
     amqp::Properties decoded = amqp::Properties::DecodeValid(properties);
     if (!decoded.headers) decoded.headers.emplace();
     decoded.headers->Set(kCountHeader, static_cast<int64_t>(failures));

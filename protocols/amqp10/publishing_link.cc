@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/clients/converters.h"
+#include "broker/ports/link_extensions.h"
 #include "broker/publishing/message_router.h"
 #include "formats/amqp10/conversion/names.h"
 #include "formats/amqp10/published.h"
@@ -234,6 +235,7 @@ bool PublishingLink::Publish(const Delivery& delivery) {
                               .routing_key = route.key,
                               .properties = converted.properties,
                               .body = body,
+                              .selects_queues = true,
                               .waits_at_quota = true,
                               .envelope = converters.envelope,
                               .delay = delay_ms * queue::kMillisecond};
@@ -299,6 +301,7 @@ void PublishingLink::OnRefused(uint64_t first, uint64_t last, const QueuePointer
                                queue::Refusal reason) {
   for (uint64_t number = std::max(first, first_unconfirmed_); number <= last; ++number) {
     Unconfirmed& message = unconfirmed_[number - first_unconfirmed_];
+    message.has_several_refusals |= message.refused_by != nullptr;
     message.refused_by = queue;
     message.reason = reason;
   }
@@ -355,6 +358,9 @@ void PublishingLink::SendOutcome(Session::Ids ids, const Unconfirmed& like) {
           if (like.refused_by == nullptr) return;
           writer.Symbol("queue");
           writer.String(like.refused_by->name);
+          if (like.has_several_refusals) return;
+          writer.Symbol(kOnlyQueuesHeader);  // See docs/link-extensions.md.
+          writer.Bool(true);
         };
         WriteComposite(writer, Code::kRejected, [&] { error.Write(writer, info); });
       });

@@ -30,6 +30,7 @@ class PublishingLink final : public ReceivingLink, private ChannelPublisher {
     uint32_t delivery_id = 0;
     Code outcome = Code::kAccepted;  // kUnknown after it was sent.
     queue::Refusal reason = queue::Refusal::kNone;
+    bool has_several_refusals = false;
     QueuePointer refused_by = nullptr;
   };
 

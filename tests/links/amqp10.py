@@ -68,7 +68,7 @@ class PairTest(Amqp10Test):
     def test_no_message_is_lost_while_the_destination_is_full_unbound_deleted_or_killed(self):
         client = self.far.default_client
         self.exchange(client)
-        self.publish(self.home, "in", [*numbers(300), LAST])
+        self.publish(self.home, "in", numbers(300))
         self.shovel(self.home.uri, self.far.uri, **FROM, **TO | {"dest_address": "/exchanges/x/key"})
         self.await_status(termination_reason="no queue is bound")
         self.far.ctl("set_policy", "full", "^out$", '{"max-length": 10, "overflow": "reject-publish"}')
@@ -79,12 +79,49 @@ class PairTest(Amqp10Test):
         self.far.ctl("clear_policy", "full")
         await_that(lambda: self.home.rows("list_queues", "messages") == [{"messages": 0}], "all messages are moved")
         self.publish(self.far, "out", [LAST])
-        self.assertEqual(set(self.bodies(self.far, "out") + self.bodies(self.far, "out")), set(numbers(300)))
+        self.assertEqual(set(self.bodies(self.far, "out")), set(numbers(300)))
         self.shovel(self.home.uri, self.far.uri, **FROM, **TO)
         self.await_status(state="running")
         self.far.client().ask("queue.delete", {"queue": "out"})
         self.publish(self.home, "in", [b"again"])
         await_that(lambda: self.far.rows("list_queues", "name", "messages") == [{"name": "out", "messages": 1}], "it is declared again")
+
+    def test_a_full_queue_does_not_flood_its_sibling(self):
+        client = self.far.default_client
+        self.exchange(client)
+        self.far.ctl("set_policy", "full", "^full$", '{"max-length": 0, "overflow": "reject-publish"}')
+        self.queue(client, "full", "x")
+        self.queue(client, "out", "x", queue_type="quorum")
+        self.connect(self.home).send("/queues/in", MESSAGE)
+        self.publish(self.home, "in", numbers(2))
+        self.shovel(self.home.uri, self.far.uri, **FROM, **TO | {"dest_address": "/exchanges/x/key"})
+        await_that(lambda: sum(row.get("refused", 0) for row in self.home.api("GET", "/shovels")[1]) > 6, "it has tried again")
+        self.far.ctl("clear_policy", "full")
+        await_that(lambda: self.length(client, "full") == 3, "the queue has its messages")
+        self.assertEqual(self.length(client, "out"), 3)
+        for _ in range(3):
+            self.assertNotIn(b"x-warren", self.connect(self.far).receive("/queues/full"))
+
+    def test_a_temporary_source_queue_outlasts_the_probe_after_a_failure(self):
+        self.exchange(self.far.default_client)
+        self.shovel(self.far.uri, "amqp://", **FROM | {"src_address": "/exchange/x/in"}, dest_queue="in")
+        self.await_status(state="running")
+        self.far.ctl("close_all_connections", "test")
+        await_that(lambda: [row for row in self.home.api("GET", "/shovels")[1] if row["failures"] and row["state"] == "running"]
+                   and self.far.rows("list_consumers", "queue_name"), "the shovel runs again")
+        client = self.far.client()
+        client.ask("confirm.select", {})
+        for body in [*numbers(300), LAST]:
+            client.publish("x", "in", body)
+        self.assertEqual(self.bodies(self.home, "in"), numbers(300))
+
+    def test_a_stream_as_source_is_reported(self):
+        self.queue(self.far.default_client, "log", queue_type="stream")
+        self.publish(self.far, "log", [b"m"], headers={"x-größe": Value("S", "1")}, **{"content-type": "é"})
+        self.shovel(self.far.uri, self.far.uri, **FROM | {"src_address": "/queues/log"}, **TO,
+                    src_consumer_args={"x-stream-offset": "first"})
+        self.assertEqual(self.get(self.far.default_client, "out").properties["headers"]["x-größe"].data, "1")
+        await_that(lambda: "no position" in self.home.api("GET", "/shovels")[1][0].get("warning", ""), "the status warns")
 
     def test_a_message_that_is_too_large_is_set_aside(self):
         small = one_node(self.enterContext, "small", {"max_message_size": "1000"})
