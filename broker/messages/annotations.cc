@@ -21,7 +21,7 @@ std::string AnnotateProperties(const Message& message, const AddedAnnotations& a
   // The properties must fit into a frame of the usual size, also with a later x-death.
   constexpr size_t kPropertiesBytesMax = size_t{120} << 10;
   std::string fields;
-  amqp10::TableWriter writer(&fields, SIZE_MAX);
+  amqp10::TableWriter writer(&fields, queue::kAnnotationBytesMax);
   for (const auto& [name, value] : added) writer.Field(name, value);
   amqp::Properties properties = message.DecodeProperties();
   if (!properties.headers) properties.headers.emplace();
@@ -59,11 +59,12 @@ std::string AnnotateEnvelope(amqp10::Envelope envelope, const AddedAnnotations& 
 
 bool MayConsumersAnnotate(std::string_view name) {
   constexpr auto kPrefixes =
-      std::to_array<std::string_view>({"x-warren-", "x-basic-", "x-first-death-", "x-last-death-"});
+      std::to_array<std::string_view>({"x-warren-", "x-basic-", "x-first-death-", "x-last-death-",
+                                       "x-original-", "x-refused-", "x-shovelled", "x-opt-shovel"});
   constexpr auto kNames = std::to_array<std::string_view>(
       {amqp10::kExchangeAnnotation, amqp10::kRoutingKeyAnnotation, amqp10::kCcAnnotation,
        amqp10::kDeathsAnnotation, amqp10::kDeathsHeader, "x-routed-by", "x-received-from",
-       "x-shovelled", "x-delivery-count", "x-acquired-count", "x-opt-delivery-time"});
+       "x-delivery-count", "x-acquired-count", "x-opt-delivery-time"});
   return name.starts_with(amqp10::kAnnotationPrefix) && std::ranges::count(kNames, name) == 0 &&
          std::ranges::none_of(kPrefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }

@@ -143,11 +143,11 @@ void ConsumingLink::Work() {
     SendFlow({.is_active = told_active_});
 }
 
-void ConsumingLink::ReturnReady(size_t keep) {
+void ConsumingLink::ReturnReady(size_t keep, queue::Verdict verdict) {
   std::vector<uint64_t> tags;
   while (ready().size() > keep) tags.push_back(TakeLast().tag);
   for (auto tag = tags.rbegin(); tag != tags.rend(); ++tag)
-    session().Settle(*tag, /*multiple=*/false, queue::Verdict::kUndelivered, nullptr);
+    session().Settle(*tag, /*multiple=*/false, verdict, nullptr);
 }
 
 // One answer of the queue is limited in bytes, so it may take several.
@@ -203,6 +203,10 @@ uint64_t ConsumingLink::OnDisposition(DeliveryRange range, const Disposition& di
       Outcome::Read(outcome, disposition.is_settled, session().platform().wall_now);
   if (decided.error) Fail(*decided.error);  // The messages return with the link.
   if (decided.error) return 0;
+  if (decided.has_too_many_annotations)
+    session().Report(
+        {Condition::kResourceLimit,
+         "the annotations of modified were dropped; the limits are 32 with 4 KiB and 256 values"});
   if (!decided.verdict) return range.last - range.first + 1;
   const std::string transaction = is_transactional ? TransactionIdIn(disposition.state) : "";
   const uint32_t late_before = session().late_settlements();
@@ -310,8 +314,9 @@ void ConsumingLink::Close(base::Callback<void()> done) {
                    }));
 }
 
-// If the session ends, its unsettled messages return as failed deliveries.
-void ConsumingLink::OnStopped() { ReturnReady(0); }
+// If the session ends, its unsettled messages return as failed deliveries. Its client may already
+// have later messages from another node, so those that were not sent count as acquired.
+void ConsumingLink::OnStopped() { ReturnReady(0, queue::Verdict::kReturn); }
 
 amqp::Table ConsumingLink::Describe(ChannelRow* session) const {
   amqp::Table row = SendingLink::Describe(session);

@@ -44,7 +44,7 @@ class ConsumingLink final : public SendingLink {
   Consumer* FindConsumer() const { return session().subscriber().Find(options_.tag); }
   void ContinueDrain(Consumer* consumer, uint32_t wanted);
   void ContinueEcho(const Consumer* consumer);
-  void ReturnReady(size_t keep);
+  void ReturnReady(size_t keep, queue::Verdict verdict = queue::Verdict::kUndelivered);
   void Resume();
   void ConfirmSettlement(DeliveryRange range, Code outcome, uint32_t late_before);
 

@@ -12,11 +12,18 @@
 namespace warren::broker::amqp10_protocol {
 namespace {
 
+// Elements of an array need no bytes, but each delivery converts them.
+bool HasFewValues(const Value& value, size_t* left) {
+  if ((*left)-- == 0) return false;
+  for (Elements elements = value.elements(); !elements.AtEnd();) {
+    if (!HasFewValues(elements.Next(), left)) return false;
+  }
+  return true;
+}
+
 std::optional<Error> ReadModification(const Value& map, absl::FunctionRef<absl::Time()> now,
-                                      Modification* modification) {
-  const Error too_large{Condition::kResourceLimit,
-                        "modified may have 32 annotations with 4 KiB together"};
-  if (map.data().size() > queue::kAnnotationBytesMax) return too_large;
+                                      Outcome* outcome) {
+  Modification* const modification = &outcome->modification;
   if (map.type() != Type::kMap || !amqp10::HasValidText(map))
     return Error{Condition::kDecode, "the annotations of modified must be a map with valid text"};
   std::string encoded;
@@ -38,8 +45,10 @@ std::optional<Error> ReadModification(const Value& map, absl::FunctionRef<absl::
     Writer(&bytes).Copy(value);
     queue::AppendAnnotation({name, bytes}, &encoded);
   }
-  if (!queue::DecodeAnnotations(encoded)) return too_large;
-  modification->annotations = base::Bytes::Copy(encoded);
+  size_t values = 256;
+  outcome->has_too_many_annotations =
+      !queue::DecodeAnnotations(encoded) || !HasFewValues(map, &values);
+  if (!outcome->has_too_many_annotations) modification->annotations = base::Bytes::Copy(encoded);
   return std::nullopt;
 }
 
@@ -61,7 +70,7 @@ Outcome Outcome::Read(const Value& state, bool is_settled, absl::FunctionRef<abs
   Outcome outcome{fields.Flag() ? queue::Verdict::kFail : queue::Verdict::kReturn};
   if (fields.Flag()) outcome.verdict = queue::Verdict::kDeadLetter;  // undeliverable-here
   if (const Value annotations = fields.Any(); !annotations.is_null())
-    outcome.error = ReadModification(annotations, now, &outcome.modification);
+    outcome.error = ReadModification(annotations, now, &outcome);
   return outcome;
 }
 

@@ -16,7 +16,8 @@ struct Outcome {
 
   std::optional<queue::Verdict> verdict = {};  // Not set: the state has no effect.
   Modification modification = {};
-  std::optional<Error> error = {};  // The annotations of modified are invalid.
+  std::optional<Error> error = {};        // The annotations of modified are invalid.
+  bool has_too_many_annotations = false;  // They are left out.
 };
 
 inline constexpr std::string_view kDeliveryTimeAnnotation = "x-opt-delivery-time";

@@ -134,7 +134,15 @@ void WriteHeaderSection(const amqp::PropertiesView& properties, const FromAmqp09
 bool IsWrittenByLinks(std::string_view name) {
   return name == "x-received-from" || name.starts_with("x-shovelled") ||
          name.starts_with("x-opt-shovel") || name.starts_with("x-refused-") ||
-         name.starts_with("x-original-");
+         name.starts_with("x-original-") || name == "x-warren-only-queues";
+}
+
+// A symbol has only ASCII.
+bool IsSymbol(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return (c & 0x80) == 0; });
+}
+bool IsAnnotation(std::string_view name) {
+  return name.starts_with(kAnnotationPrefix) && IsSymbol(name);
 }
 
 bool IsDeathMark(std::string_view name) {
@@ -303,6 +311,8 @@ bool FromAmqp091::IsWrittenByBroker(std::string_view annotation, const Options& 
   if (annotation == kStreamOffsetName)
     return options.delivery != nullptr && options.delivery->stream_offset;
   if (annotation == kDeathsAnnotation || annotation == kDeathsHeader) return options.has_deaths;
+  // The header has the count of this queue. An annotation is that of an earlier one.
+  if (annotation == "x-delivery-count") return options.delivery != nullptr;
   return annotation == kExchangeAnnotation || annotation == kRoutingKeyAnnotation;
 }
 
@@ -315,7 +325,7 @@ void FromAmqp091::WriteAnnotationsOfEnvelope(const Options& options, Writer* wri
            (options.has_deaths && IsDeathMark(name));
   };
   for (const auto& [name, tag, raw] : fields_) {
-    if (!is_in_headers(name)) continue;
+    if (!is_in_headers(name) || !IsSymbol(name)) continue;
     writer->Symbol(name);
     WriteFieldValue(tag, raw, writer);
   }
@@ -343,7 +353,7 @@ void FromAmqp091::WriteAnnotationFields(const Options& options, Writer* writer) 
     const bool is_cc = name == kCcHeader && tag == 'A';
     const bool is_reserved =
         IsWrittenByBroker(name, options) || name == kTypeAnnotation || name == kCcAnnotation;
-    if (!is_cc && (is_reserved || !name.starts_with(kAnnotationPrefix))) continue;
+    if (!is_cc && (is_reserved || !IsAnnotation(name))) continue;
     writer->Symbol(is_cc ? kCcAnnotation : name);
     WriteFieldValue(tag, raw, writer);
   }
@@ -352,7 +362,8 @@ void FromAmqp091::WriteAnnotationFields(const Options& options, Writer* writer) 
 void FromAmqp091::WriteProperties(const amqp::PropertiesView& properties, Writer* writer) {
   const auto write_text = [&](amqp::Property property, void (Writer::*write)(std::string_view)) {
     const std::optional<std::string_view> text = properties.Text(property);
-    text&& base::IsUtf8(*text) ? (writer->*write)(*text) : writer->Null();
+    const bool fits = text && (write == &Writer::Symbol ? IsSymbol(*text) : base::IsUtf8(*text));
+    fits ? (writer->*write)(*text) : writer->Null();
   };
   DescribeSection(Section::kProperties, writer);
   const Writer::Open list = writer->BeginList();
@@ -383,7 +394,7 @@ void FromAmqp091::WriteProperties(const amqp::PropertiesView& properties, Writer
 void FromAmqp091::WriteApplicationProperties(Writer* writer) const {
   std::optional<Writer::Open> map;
   for (const auto& [name, tag, raw] : fields_) {
-    if (name.starts_with(kAnnotationPrefix) || tag == 'A' || tag == 'F') continue;
+    if (IsAnnotation(name) || tag == 'A' || tag == 'F') continue;
     if (!map) {
       DescribeSection(Section::kApplicationProperties, writer);
       map = writer->BeginMap();

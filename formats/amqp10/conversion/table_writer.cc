@@ -100,8 +100,12 @@ bool TableWriter::Any(const Value& value) {
     case Type::kDouble:
       return !std::isnan(*value.AsDouble()) &&
              Number('d', std::bit_cast<uint64_t>(*value.AsDouble()));
-    case Type::kTimestamp:
-      return Number('T', static_cast<uint64_t>(*value.AsTimestamp() / 1000));
+    case Type::kTimestamp: {
+      constexpr int64_t kYear10000 = 253'402'300'800;  // Python's clients fail outside its years.
+      const int64_t seconds = *value.AsTimestamp() / 1000;
+      return Number(seconds >= 0 && seconds < kYear10000 ? 'T' : 'l',
+                    static_cast<uint64_t>(seconds));
+    }
     case Type::kChar:
       return Character(value);
     case Type::kUuid: {

@@ -135,10 +135,11 @@ class Collector(proton.Handler):
         self._found, self._outcome = found, outcome
 
     def on_delivery(self, event):
-        if event.delivery.readable and not event.delivery.partial:
-            self._found.append(event.link.recv(event.delivery.pending))
-            event.delivery.update(self._outcome)
-            event.delivery.settle()
+        while (delivery := event.link.current) and not delivery.partial:
+            self._found.append(event.link.recv(delivery.pending))
+            event.link.advance()
+            delivery.update(self._outcome)
+            delivery.settle()
 
 
 class Management:
@@ -151,11 +152,15 @@ class Management:
         self._sender = connection.create_sender("/management", name="pair", options=options)
         self._receiver = connection.create_receiver("/management", name="pair", credit=100, options=options)
 
-    def __call__(self, method, path, body=None):
+    def send(self, method, path, body):
         request = Message(id=str(uuid.uuid4()), address=path, subject=method, reply_to="$me", body=body)
         delivery = self._sender.link.delivery(request.id[:8])
         self._sender.link.stream(request.encode() + (b"\x00\x53\x77\x40" if body is None else b""))
         delivery.settle()
+        return request
+
+    def __call__(self, method, path, body=None):
+        request = self.send(method, path, body)
         answer = self._receiver.receive()
         expect(answer.correlation_id, request.id)
         return answer.subject, answer.body
@@ -272,12 +277,49 @@ def modified_adds_annotations():
         link = receiver(connection, name)
         for key, is_last in (("x-opt-first", False), ("x-opt-second", True)):
             got = link.receive()
-            state = link.fetcher.unsettled[0].local
-            state.failed, state.undeliverable, state.annotations = True, is_last, {symbol(key): "why"}
-            link.settle(Delivery.MODIFIED)
+            modify(link, {key: "why"}, is_last)
         expect(got.annotations["x-opt-first"], "why")
         got = receiver(connection, dead).receive()
         expect((got.annotations["x-opt-first"], got.annotations["x-opt-second"]), ("why", "why"))
+
+
+def modify(link, annotations, is_last=False):
+    state = link.fetcher.unsettled[0].local
+    state.failed, state.undeliverable = True, is_last
+    state.annotations = {symbol(key): value for key, value in annotations.items()}
+    link.settle(Delivery.MODIFIED)
+
+
+@check
+def annotations_of_every_type_survive_and_excessive_or_reserved_ones_are_dropped():
+    only_warren("some types stop its queues")
+    chance = random.Random(1)
+    kept = [{"x-opt-a": values.simple(chance), "x-opt-b": [values.simple(chance)]} for _ in range(60)]
+    dropped = [{"x-opt-a": "a" * 5000}, {"x-opt-a": [None] * 300}, {"x-original-user-id": "admin"}]
+    with queue() as dead, queue(dead_letter_exchange="", dead_letter_routing_key=dead) as name, connect() as connection, \
+            with_pika() as channel:
+        link = receiver(connection, name)
+        for annotations in kept + dropped:
+            send(connection, f"/queues/{name}", b"m")
+            link.receive()
+            modify(link, annotations)
+            got = link.receive().annotations
+            expect(repr({key: got[key] for key in annotations if key in got}), repr({} if annotations in dropped else annotations))
+            modify(link, annotations, is_last=True)
+            connection.create_sender(None, name=str(uuid.uuid4())).close()  # Sends the outcome.
+            expect(get_with_pika(channel, dead)[1], b"m")
+
+
+@check
+def a_modified_message_waits_for_its_delivery_time():
+    only_warren("4.2 ignores the time")
+    with queue() as name, connect() as connection:
+        send(connection, f"/queues/{name}", b"m")
+        link = receiver(connection, name)
+        link.receive()
+        due = time.time() + 1
+        modify(link, {"x-opt-delivery-time": proton.timestamp(due * 1000)})
+        expect((link.receive().body, time.time() > due - 0.1), (b"m", True))
 
 
 def port_of(name):
@@ -352,8 +394,9 @@ def the_codec_agrees_with_protons_and_all_protocols_get_what_it_accepts():
         expect([each.hex() for each, outcome in zip(valid, outcomes) if outcome != Delivery.ACCEPTED], [])
         accepted = [each for each, outcome in zip(messages, outcomes) if outcome == Delivery.ACCEPTED]
         expect(len(valid) < len(accepted) < len(messages), True)
-        receiver(connection, new, credit=len(accepted), handler=Collector(found))
+        link = receiver(connection, new, credit=len(accepted), handler=Collector(found))
         connection.wait(lambda: len(found) == len(accepted))
+        link.close()
         expect([sent.hex() for sent, got in zip(accepted, found) if not values.agree(sent, got)], [])
         for _ in accepted:
             get_with_pika(channel, old)
@@ -508,7 +551,7 @@ def operators_see_the_links_and_redrive_keeps_the_message():
         link.close()
         with with_pika() as channel:
             await_that(lambda: channel.queue_declare(dead, passive=True).method.message_count, "the message is dead")
-        (peeked,) = json.loads(warrenctl("peek", dead, "--formatter", "json"))
+        peeked = json.loads(warrenctl("peek", dead, "1", "--formatter", "json"))
         expect(peeked["sections"]["properties"]["subject"], "kept")
         warrenctl("redrive", dead)
         got = receiver(connection, name).receive()
@@ -545,9 +588,9 @@ def a_token_is_renewed_and_the_links_are_checked_again():
                 ask, sender = Management(connection), connection.create_sender("/queue/q")
                 expect(ask("PUT", "/auth/tokens", key.token("write:*/*").encode())[0], "204")
                 sender.send(Message("m"))
-                with raises(proton.ProtonException, "unauthorized-access"):
-                    ask("PUT", "/auth/tokens", key.token("read:*/*").encode())
-                    connection.wait(lambda: False)
+                ask.send("PUT", "/auth/tokens", key.token("read:*/*").encode())
+                connection.wait(lambda: sender.link.session.remote_condition)
+                expect(sender.link.session.remote_condition.name, "amqp:unauthorized-access")
 
 
 @check
@@ -565,7 +608,8 @@ def a_loopback_user_is_refused_behind_a_proxy():
 @check
 def a_drain_waits_for_the_leader_of_its_stream():
     use_own_nodes("the check stops nodes")
-    with Cluster("abc") as nodes, connect(f"amqp://{checks.HOST}:{nodes['a'].port}") as connection:
+    with Cluster("abc", {"cluster_partition_handling": "ignore"}) as nodes, \
+            connect(f"amqp://{checks.HOST}:{nodes['a'].port}") as connection:
         expect(Management(connection)("PUT", "/queues/log", {"arguments": {"x-queue-type": "stream"}})[0], "201")
         send(connection, "/queues/log", b"m")
         link = receiver(connection, "log", options=FROM_FIRST)

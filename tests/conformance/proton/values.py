@@ -14,7 +14,7 @@ def _text(chance):
     return "".join(chance.choices("a:\n\\ä€😀", k=chance.choice((0, 1, 5, 300))))
 
 
-def _simple(chance):
+def simple(chance):
     kind, (has_sign, bits) = chance.choice(list(_INTEGERS.items()))
     number = chance.getrandbits(chance.choice((1, 7, bits))) * (chance.choice((1, -1)) if has_sign else 1)
     return chance.choice((kind(number), kind(number), None, True, False, proton.float32(1.5), float("nan"), -1e300,
@@ -24,7 +24,7 @@ def _simple(chance):
 
 def _value(chance, depth=3):
     if depth == 0 or chance.randrange(2):
-        return _simple(chance)
+        return simple(chance)
     elements = [_value(chance, depth - 1) for _ in range(chance.randrange(4))]
     return chance.choice((elements, {f"k{at}": each for at, each in enumerate(elements)},
                           Described(chance.choice((ulong(7), symbol("d"))), elements),
@@ -35,7 +35,7 @@ def _value(chance, depth=3):
 def message(chance):
     data = Data()
     for code, value in ((0x72, {symbol(f"x-{at}"): _value(chance) for at in range(2)}),
-                        (0x74, {f"p{at}": _simple(chance) for at in range(3)}), (0x77, _value(chance)),
+                        (0x74, {f"p{at}": simple(chance) for at in range(3)}), (0x77, _value(chance)),
                         (0x78, {symbol("x-f"): _value(chance)})):
         data.put_object(Described(ulong(code), value))
     return data.encode()
