@@ -60,6 +60,14 @@ std::string TranslateArguments(amqp::TableView arguments, ArgumentNames names, b
   return has_any ? map : "";
 }
 
+Amqp10Client::LinkSpec ManagementLink(Amqp10Client::SessionId session) {
+  const std::string paired = amqp::EncodeTable({{"paired", true}});
+  return {.name = absl::StrCat("management-", session),
+          .address = std::string(frames::kManagementAddress),
+          .is_settled = true,
+          .properties = TranslateArguments(amqp::TableView(paired), {{"paired", "paired"}}, false)};
+}
+
 std::string DeclarationBody(const amqp::QueueDeclare& method) {
   std::string body;
   amqp10::Writer writer(&body);
@@ -136,8 +144,14 @@ void TranslatedChannel::Execute(const amqp::Method& method) {
   if (const auto* const cancel = std::get_if<amqp::BasicCancel>(&method)) return Cancel(*cancel);
   if (std::holds_alternative<amqp::ConfirmSelect>(method)) return Answer(amqp::ConfirmSelectOk{});
   if (const auto* const qos = std::get_if<amqp::BasicQos>(&method)) {
-    prefetch_ = qos->prefetch_count;
-    Answer(amqp::BasicQosOk{});
+    // A link repeats this to see whether the server answers. RabbitMQ ignores the echo of a
+    // session.
+    const bool is_check = std::exchange(prefetch_, qos->prefetch_count) == qos->prefetch_count &&
+                          consumers_.empty() && !management_;
+    declared_.clear();
+    if (is_check && context_.has_management)
+      awaited_sender_ = client_.Attach(session_, ManagementLink(session_));
+    if (!awaited_sender_) Answer(amqp::BasicQosOk{});
   } else if (std::holds_alternative<amqp::BasicRecover>(method)) {
     Answer(amqp::BasicRecoverOk{});  // Only sent before a close, which releases the messages.
   } else if (std::holds_alternative<amqp::ChannelClose>(method)) {
@@ -171,7 +185,10 @@ void TranslatedChannel::OnEnded(const Amqp10Client::Fault& fault) {
 void TranslatedChannel::OnAttached(LinkId link) {
   if (link == awaited_sender_) {
     awaited_sender_.reset();
-    Answer(amqp::QueueDeclareOk{.queue = declared_, .message_count = kUnknownMessages});
+    if (!declared_.empty())
+      return Answer(amqp::QueueDeclareOk{.queue = declared_, .message_count = kUnknownMessages});
+    client_.Detach(link);
+    Answer(amqp::BasicQosOk{});
   } else if (management_ && link == management_->answers) {
     client_.SetCredit(link, 1);
     client_.Send(management_->requests, 0, std::exchange(management_->unsent, {}), {});
@@ -239,11 +256,7 @@ void TranslatedChannel::AskManagement(std::string_view verb, const std::string& 
     client_.SetCredit(management_->answers, 1);
     return client_.Send(management_->requests, 0, request, {});
   }
-  Amqp10Client::LinkSpec spec{.name = absl::StrCat("management-", session_),
-                              .address = std::string(frames::kManagementAddress),
-                              .is_settled = true};
-  spec.properties = TranslateArguments(amqp::TableView(amqp::EncodeTable({{"paired", true}})),
-                                       {{"paired", "paired"}}, false);
+  Amqp10Client::LinkSpec spec = ManagementLink(session_);
   const std::optional<LinkId> requests = client_.Attach(session_, spec);
   spec.receives = true;
   const std::optional<LinkId> answers = client_.Attach(session_, spec);

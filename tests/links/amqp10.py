@@ -131,6 +131,15 @@ class PairTest(Amqp10Test):
         await_that(lambda: small.rows("list_queues", "messages") == [{"messages": 3}], "the others are moved")
         self.assertEqual(self.get(self.home.default_client, "refused").body, bytes(2000))
 
+    def test_an_idle_shovel_reports_a_source_that_does_not_answer(self):
+        self.queue(self.far.default_client, "in")
+        self.shovel(self.far.uri + "?idle_time_out=600000", "amqp://", **FROM, dest_queue="in")
+        self.await_status(state="running")
+        self.far.group.freeze()
+        self.await_status(termination_reason="has stopped answering")
+        self.far.group.thaw()
+        self.await_status(blocked_status="running")
+
     def test_a_password_is_shown_nowhere(self):
         self.shovel(self.home.uri, f"amqp://ann:canary@127.0.0.1:{self.far.port}", **FROM, **TO)
         self.await_status(termination_reason="refused the login")
