@@ -47,15 +47,19 @@ void WriteTerminus(Code code, const Amqp10Client::LinkSpec& spec, Writer& writer
 
 Amqp10Client::Fault Amqp10Client::Fault::Of(const Value& error) {
   constexpr size_t kTextBytesMax = 200;
+  constexpr size_t kQueueNamesBytesMax = size_t{32} << 10;
   Fields fields(error);
   Fault fault;
   fault.condition = fields.Bytes().value_or("").substr(0, kTextBytesMax);
   fault.text = fields.Bytes().value_or("").substr(0, kTextBytesMax);
   const Value info = fields.Any();
   fault.has_reason = info.Find("reason").has_value();
-  if (info.Find(broker::kOnlyQueuesHeader))
-    fault.only_queue =
-        info.Find("queue").value_or(Value()).AsText().value_or("").substr(0, amqp::kShortStringMax);
+  const Value names = info.Find(broker::kOnlyQueuesHeader).value_or(Value());
+  if (names.type() != amqp10::Type::kList || names.data().size() > kQueueNamesBytesMax)
+    return fault;
+  for (amqp10::Elements each = names.elements(); !each.AtEnd();) {
+    if (const auto name = each.Next().AsText()) fault.only_queues.emplace_back(std::string(*name));
+  }
   return fault;
 }
 

@@ -57,9 +57,8 @@ class Amqp10Client {
     std::string ToText() const;
     std::string condition = {};
     std::string text = {};
-    bool has_reason = false;  // A queue has refused a message, as RabbitMQ 4.3 reports it.
-    std::string only_queue =
-        {};  // Its name, if Warren says that all other queues have the message.
+    bool has_reason = false;       // A queue has refused a message, as RabbitMQ 4.3 reports it.
+    amqp::Array only_queues = {};  // Warren says that all other queues have the message.
   };
   struct Delivery {
     uint32_t id = 0;

@@ -433,8 +433,12 @@ void TranslatedChannel::ReleaseAll() {
 
 std::optional<TranslatedChannel::LinkId> TranslatedChannel::FindSender(const std::string& address) {
   if (const auto found = senders_.find(address); found != senders_.end()) return found->second;
-  const std::optional<LinkId> link =
-      client_.Attach(session_, {.address = address, .is_settled = !confirms_});
+  const std::string selects = amqp::EncodeTable({{"selects", true}});
+  const std::optional<LinkId> link = client_.Attach(
+      session_, {.address = address,
+                 .is_settled = !confirms_,
+                 .properties = TranslateArguments(
+                     amqp::TableView(selects), {{"selects", broker::kOnlyQueuesHeader}}, false)});
   link ? void(senders_.emplace(address, *link))
        : Close(ReplyCode::kResourceError, "the server allows too few links");
   return link;
@@ -485,10 +489,9 @@ void TranslatedChannel::OnOutcome(uint64_t number, const amqp10::Value& outcome)
     Write(amqp::BasicReturn{.reply_code = broker::kRefusalReportCode,
                             .reply_text = std::string_view(why).substr(0, amqp::kShortStringMax)});
     amqp::Properties report;
-    report.headers = amqp::Table{
-        {std::string(broker::kPublishNumberHeader), static_cast<int64_t>(number)},
-        {std::string(broker::kRefusedByHeader),
-         fault.only_queue.empty() ? amqp::Array() : amqp::Array{amqp::Value(fault.only_queue)}}};
+    report.headers =
+        amqp::Table{{std::string(broker::kPublishNumberHeader), static_cast<int64_t>(number)},
+                    {std::string(broker::kRefusedByHeader), fault.only_queues}};
     WriteContent(report.Encode(), {});
   }
   Write(amqp::BasicNack{.delivery_tag = number});

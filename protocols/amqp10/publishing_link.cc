@@ -8,6 +8,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/text/text.h"
 #include "broker/clients/converters.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/message_router.h"
@@ -70,11 +71,23 @@ std::optional<uint64_t> TimeToLive(const Sections& sections, const amqp10::Prope
   return until_expiry.value_or(0) < kEndless ? until_expiry : std::nullopt;
 }
 
+constexpr size_t kRefusingQueuesMax = 256;
+
+// Without this list, a link sends the message to all queues again. See docs/link-extensions.md.
+void WriteRefusingQueues(const std::vector<QueuePointer>& queues, Writer& writer) {
+  if (queues.size() > kRefusingQueuesMax || std::ranges::count(queues, nullptr) > 0) return;
+  writer.Symbol(kOnlyQueuesHeader);
+  const Writer::Open list = writer.BeginList();
+  for (const QueuePointer& queue : queues) writer.String(queue->name);
+  writer.End(list);
+}
+
 }  // namespace
 
 // ---- Attaching
 
 void PublishingLink::Open(const Attach& attach) {
+  selects_queues_ = attach.properties.Find(kOnlyQueuesHeader).has_value();
   if (CodeOf(attach.target.value) != Code::kTarget)
     return Fail({Condition::kInvalidField, "Attach refused: a sender needs a target"});
   if (!attach.target.address && !attach.target.is_dynamic) return AcceptTarget();
@@ -235,7 +248,7 @@ bool PublishingLink::Publish(const Delivery& delivery) {
                               .routing_key = route.key,
                               .properties = converted.properties,
                               .body = body,
-                              .selects_queues = true,
+                              .selects_queues = selects_queues_,
                               .waits_at_quota = true,
                               .envelope = converters.envelope,
                               .delay = delay_ms * queue::kMillisecond};
@@ -301,8 +314,8 @@ void PublishingLink::OnRefused(uint64_t first, uint64_t last, const QueuePointer
                                queue::Refusal reason) {
   for (uint64_t number = std::max(first, first_unconfirmed_); number <= last; ++number) {
     Unconfirmed& message = unconfirmed_[number - first_unconfirmed_];
-    message.has_several_refusals |= message.refused_by != nullptr;
-    message.refused_by = queue;
+    if (!selects_queues_) message.refused_by.clear();
+    if (message.refused_by.size() <= kRefusingQueuesMax) message.refused_by.push_back(queue);
     message.reason = reason;
   }
 }
@@ -343,7 +356,7 @@ void PublishingLink::SendOutcomes() {
 void PublishingLink::SendOutcome(Session::Ids ids, const Unconfirmed& like) {
   if (like.outcome == Code::kUnknown) return;
   session().SendDisposition(
-      Session::Role::kReceiver, ids, Session::Settles::kYes, [&like](Writer& writer) {
+      Session::Role::kReceiver, ids, Session::Settles::kYes, [this, &like](Writer& writer) {
         if (like.outcome != Code::kRejected) return WriteComposite(writer, like.outcome);
         const bool is_full = like.reason == queue::Refusal::kLength;
         const bool is_unavailable =
@@ -355,12 +368,10 @@ void PublishingLink::SendOutcome(Session::Ids ids, const Unconfirmed& like) {
         const auto info = [&] {
           writer.Symbol("reason");
           writer.Symbol(is_full ? "maxlen" : is_unavailable ? "unavailable" : "producer");
-          if (like.refused_by == nullptr) return;
+          if (like.refused_by.empty() || like.refused_by.back() == nullptr) return;
           writer.Symbol("queue");
-          writer.String(like.refused_by->name);
-          if (like.has_several_refusals) return;
-          writer.Symbol(kOnlyQueuesHeader);  // See docs/link-extensions.md.
-          writer.Bool(true);
+          writer.String(like.refused_by.back()->name);
+          if (selects_queues_) WriteRefusingQueues(like.refused_by, writer);
         };
         WriteComposite(writer, Code::kRejected, [&] { error.Write(writer, info); });
       });

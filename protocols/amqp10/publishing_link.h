@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/containers/ring.h"
 #include "broker/clients/channel_publisher.h"
@@ -30,8 +31,8 @@ class PublishingLink final : public ReceivingLink, private ChannelPublisher {
     uint32_t delivery_id = 0;
     Code outcome = Code::kAccepted;  // kUnknown after it was sent.
     queue::Refusal reason = queue::Refusal::kNone;
-    bool has_several_refusals = false;
-    QueuePointer refused_by = nullptr;
+
+    std::vector<QueuePointer> refused_by = {};
   };
 
   void Open(const Attach& attach) override;
@@ -68,6 +69,7 @@ class PublishingLink final : public ReceivingLink, private ChannelPublisher {
   bool awaits_turn_ = false;
   base::Ring<Unconfirmed> unconfirmed_;
   uint64_t first_unconfirmed_ = 1;  // Its number in Publisher::confirms().
+  bool selects_queues_ = false;     // The client is a link; see docs/link-extensions.md.
 };
 
 }  // namespace warren::broker::amqp10_protocol

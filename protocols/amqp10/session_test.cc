@@ -224,14 +224,14 @@ TEST_F(Amqp10SessionTest, UnfinishedMessagesOfAllLinksShareALimit) {
   broker_.config.unfinished.connection_bytes_max = 2 << 20;
   Connect();
   const std::string part = " @data #" + std::string(100'000, 'm');
-  std::string answers;
-  for (int link = 0; link < 100 && answers.find("@error") == std::string::npos; ++link) {
-    answers += Send(absl::StrCat("@attach [ 's", link, " ", link,
-                                 " false - - @source [ ] @target [ '/queues/q ] - - 0"));
-    answers += Send(TransferOf(part, link, "false true"));
-    EXPECT_LE(broker_.unfinished_bytes(), 3u << 20);
+  for (int link = 0; link < 100; ++link) {
+    Send(absl::StrCat("@attach [ 's", link, " ", link,
+                      " false - - @source [ ] @target [ '/queues/q ] - - 0"));
+    Send(TransferOf(part, link, "false true"));
+    EXPECT_LE(broker_.unfinished_bytes(), 2u << 20);
   }
-  EXPECT_THAT(answers, HasSubstr("too many large messages are incomplete"));
+  EXPECT_THAT(Send("@transfer [ 0 ]"), HasSubstr("too many large messages are incomplete"));
+  EXPECT_THAT(Send("@transfer [ 99 ]"), HasSubstr("@accepted"));
 }
 
 TEST_F(Amqp10SessionTest, IdsWrapAndARangeMayCoverAllOfThem) {

@@ -89,18 +89,21 @@ class PairTest(Amqp10Test):
     def test_a_full_queue_does_not_flood_its_sibling(self):
         client = self.far.default_client
         self.exchange(client)
-        self.far.ctl("set_policy", "full", "^full$", '{"max-length": 0, "overflow": "reject-publish"}')
-        self.queue(client, "full", "x")
+        self.far.ctl("set_policy", "full", "^full", '{"max-length": 0, "overflow": "reject-publish"}')
+        for name in ("full", "full too"):
+            self.queue(client, name, "x")
         self.queue(client, "out", "x", queue_type="quorum")
         self.connect(self.home).send("/queues/in", MESSAGE)
-        self.publish(self.home, "in", numbers(2))
+        steering = amqp10.encode(amqp10.Described(amqp10.APPLICATION_PROPERTIES, {"x-warren-only-queues": ["in"]}))
+        self.connect(self.home).send("/queues/in", steering + amqp10.encode(amqp10.Described(amqp10.DATA, b"m")))
+        self.publish(self.home, "in", numbers(1))
         self.shovel(self.home.uri, self.far.uri, **FROM, **TO | {"dest_address": "/exchanges/x/key"})
         await_that(lambda: sum(row.get("refused", 0) for row in self.home.api("GET", "/shovels")[1]) > 6, "it has tried again")
         self.far.ctl("clear_policy", "full")
         await_that(lambda: self.length(client, "full") == 3, "the queue has its messages")
         self.assertEqual(self.length(client, "out"), 3)
         for _ in range(3):
-            self.assertNotIn(b"x-warren", self.connect(self.far).receive("/queues/full"))
+            self.assertNotIn(b"full too", self.connect(self.far).receive("/queues/full"))
 
     def test_a_temporary_source_queue_outlasts_the_probe_after_a_failure(self):
         self.exchange(self.far.default_client)

@@ -96,8 +96,8 @@ void ToAmqp091::CollectApplicationProperties(const Value& map, const Options& op
   for (Elements elements = map.elements(); !elements.AtEnd();) {
     const std::optional<std::string_view> name = elements.Next().AsText();
     const Value value = elements.Next();
-    if (!name ||
-        (options.is_published && (name == kCcHeader || name == "BCC" || IsOfProducer(*name))))
+    if (!name || (options.is_published && (name == kCcHeader || name == "BCC" ||
+                                           name == "x-warren-only-queues" || IsOfProducer(*name))))
       continue;
     AddField(*name, Origin::kApplicationProperty, value);
   }
