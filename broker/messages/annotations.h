@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 
-// Returns whether a consumer may set this annotation. Others direct the broker, or are its reports.
+// Returns false for the annotations that the broker or its links read or write.
 bool MayConsumersAnnotate(std::string_view name);
 
 // Returns the message with the annotations (queue/annotations.h) in its headers and in its

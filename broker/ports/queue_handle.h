@@ -25,7 +25,7 @@ struct StreamSelection;
 // Chosen by the publisher to identify a message; returned with its outcome.
 using PublishTicket = base::Ordinal<struct PublishTicketTag>;
 
-// What a consumer changes when it returns or rejects messages.
+// The changes that a consumer makes to returned or rejected messages.
 struct Modification {
   queue::Span delay = 0;         // Until they are delivered again.
   base::Bytes annotations = {};  // See queue::Settlement.

@@ -127,7 +127,7 @@ class Amqp10Client {
     bool is_detaching = false;
     uint32_t count = 0;  // Of deliveries.
     uint32_t credit = 0;
-    uint32_t most_credit = 0;  // What is left of the highest credit so far.
+    uint32_t most_credit = 0;  // The server may still use this much earlier credit.
     uint64_t message_bytes_max = 0;
     std::optional<Delivery> partial = {};
     std::string parts = {};
