@@ -47,10 +47,10 @@ expect() { # expect WHAT TEXT PATTERN
 }
 
 check
-expect "each change is formatted, built and tested" "$status $calls" $'0 dev setup\ndev fmt --check\ndev lint\ndev build\ndev test*'
+expect "each change is formatted, built and tested" "$status $calls" $'0 dev setup\ndev fmt --check\ndev lint\ndev build\n*dev test --all*'
 expect "the checks of each change are not recorded" "$passed" ''
 FAILS='dev test*' check
-expect "later stages run after a failure" "$status $calls" '1 *dev crash --planted*'
+expect "later stages run after a failure" "$status $calls" '1 *dev test*dev chaos run everything*'
 FAILS='dev sim broker --planted' check
 expect "a stage in the background fails the run" "$status $out" '1 *ci: FAILED: planted bugs, brokers'
 FAILS='dev build' check
