@@ -314,6 +314,7 @@ class QueueTest(WithClient):
 
     def test_a_quorum_queue_has_members(self):
         self.queue("quorum", **{"x-queue-type": wire.Value("S", "quorum")})
+        await_that(lambda: rows("quorum_status", "quorum")[0]["Raft State"] == "leader", "the queue has its leader")
         member = rows("quorum_status", "quorum")[0]
         self.assertEqual((member["Raft State"], member["Membership"]), ("leader", "voter"))
         self.queue("classic")
