@@ -20,6 +20,7 @@
 #include "base/monotonic_time.h"
 #include "links/link.h"
 #include "links/near_limit.h"
+#include "links/stream_position.h"
 
 namespace warren::links {
 
@@ -43,6 +44,7 @@ struct LinkMemory {
   std::string queue;            // The source queue of that attempt.
   uint32_t delivery_limit = 0;  // As assumed by that attempt.
   NearLimit near_limit;
+  StreamPosition stream_position;
   std::string last_gap;  // Describes the latest messages that a source stream has skipped.
 };
 

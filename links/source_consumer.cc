@@ -58,7 +58,17 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
     arguments.Set(broker::kLinkArgument, run->identity());
     if (!options_.exchange.empty()) arguments.Set(broker::kLinkExchangeArgument, options_.exchange);
   }
+  if (!is_warren_ && KeepsStreamPositions())
+    options_.consumer.arguments.Set(broker::kLinkArgument, run->identity());
+  if (RemembersPosition()) {
+    run->memory().stream_position.Begin(options_.consumer.queue,
+                                        options_.consumer.arguments.Find(kStreamOffset));
+  }
   Attach(std::move(channel));
+}
+
+bool SourceConsumer::KeepsStreamPositions() const {
+  return is_warren_ || run_->Supports(End::kSource, broker::kStreamPositionsCapability);
 }
 
 void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
@@ -68,10 +78,15 @@ void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
   channel_->OnConsumerCancelled([this](std::string_view) {
     const std::string exchange =
         options_.exchange.empty() ? "" : absl::StrCat(" or the exchange '", options_.exchange, "'");
-    run_->Fail(absl::NotFoundError(
-        absl::StrCat("the source has cancelled the consumer: the queue '", options_.consumer.queue,
-                     "'", exchange, " was probably deleted")));
+    Fail(absl::NotFoundError(absl::StrCat("the source has cancelled the consumer: the queue '",
+                                          options_.consumer.queue, "'", exchange,
+                                          " was probably deleted")));
   });
+}
+
+void SourceConsumer::Fail(const absl::Status& why) {
+  if (absl::IsNotFound(why)) run_->memory().stream_position.ForgetOffsets();
+  run_->Fail(why);
 }
 
 // RabbitMQ's consumer timeout closes the channel if the destination stays full. An auto-delete
@@ -83,7 +98,7 @@ void SourceConsumer::OnClosed(const absl::Status& why) {
       options_.is_quorum_queue && run_->memory().near_limit.last_copies() > 0;
   if (!(options_.uses_get || has_only_copies) || !absl::IsFailedPrecondition(why) ||
       tags_.unacknowledged.empty())
-    return run_->Fail(why);
+    return Fail(why);
   run_->memory().near_limit.OnReturned();
   tags_.unacknowledged = tags_.settled = {};
   tag_.clear();
@@ -262,6 +277,10 @@ void SourceConsumer::Consume() {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
+  if (RemembersPosition()) {
+    if (const auto offset = run_->memory().stream_position.OnConsume(run_->WallNow()))
+      consumer.arguments.Set(kStreamOffset, *offset);
+  }
   run_->RequestPositions(&consumer);
   gets_sections_ =
       gets_sections_ ||
@@ -272,7 +291,7 @@ void SourceConsumer::Consume() {
   channel_->Consume(
       consumer, [this](const client::DeliveryView& message) { OnDelivery(message); },
       [this](const absl::StatusOr<client::Reply>& reply) {
-        if (!reply.ok()) return run_->Fail(reply.status());
+        if (!reply.ok()) return Fail(reply.status());
         if (reply->name.empty()) return run_->Fail(absl::InternalError("the consumer has no tag"));
         const std::string replaced = std::exchange(tag_, reply->name);
         replaced.empty() ? OnChanged() : Cancel(replaced);
@@ -335,11 +354,19 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   has_seen_few_returns_ = has_seen_few_returns_ || !sees_many_returns_;
   if (CountsReturns() && returns + 2 >= options_.delivery_limit)
     run_->memory().near_limit.Add(message, RiskOf(returns));
-  if (is_probing_) {  // In a stream, the next consumer must continue after this message.
-    const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
-    if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
-  }
+  if (RemembersPosition() || (is_probing_ && !KeepsStreamPositions())) NoteOffset(message);
   events_.delivered(message);
+}
+
+// In a stream, the next consumer must continue after this message.
+void SourceConsumer::NoteOffset(const client::DeliveryView& message) {
+  const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
+  if (!offset || *offset < 0 || *offset == INT64_MAX) return;
+  if (RemembersPosition()) {
+    run_->memory().stream_position.OnDelivered(message.tag.value(), *offset);
+  } else {
+    options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+  }
 }
 
 void SourceConsumer::OnReport(const client::ReturnedView& report) {
@@ -366,6 +393,7 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
 
 void SourceConsumer::Settle(amqp::DeliveryTag tag) {
   ++settled_;
+  run_->memory().stream_position.OnSettled(tag.value());
   if (Acknowledges() && tag.value() > tags_.of_earlier_channels) tags_.settled.Insert(tag.value());
 }
 
@@ -373,6 +401,7 @@ void SourceConsumer::Settle(amqp::DeliveryTag tag) {
 // handles.
 void SourceConsumer::Reject(amqp::DeliveryTag tag) {
   ++settled_;
+  run_->memory().stream_position.OnSettled(tag.value());
   if (tag.value() <= tags_.of_earlier_channels) return;
   if (tag.value() > tags_.of_earlier_consumers && is_consuming()) ++granted_;
   tags_.unacknowledged.Erase(tag.value());

@@ -43,6 +43,7 @@ class SourceConsumer {
     // Uses basic.get, because a broker deletes an auto-delete queue when its consumer ends.
     bool uses_get = false;
     bool is_quorum_queue = false;  // The source queue is known to be one.
+    bool reads_by_offset = false;  // It is known to be a stream.
     // For a single active consumer at RabbitMQ. After a cancel, the next consumer would get newer
     // messages before this one has moved its own, and a classic queue of RabbitMQ 3 would crash.
     // So its channel is replaced. At a quorum queue it may also be cancelled when it is idle.
@@ -91,6 +92,7 @@ class SourceConsumer {
   // The message is acknowledged by one of the next calls of Update().
   void Settle(amqp::DeliveryTag tag);
   void Reject(amqp::DeliveryTag tag);
+  void Fail(const absl::Status& why);  // Fails the link. NOT_FOUND means that the queue is gone.
 
   bool CountsReturns() const;  // The source does, and drops a message at its delivery limit.
   // Returns true if a message of this attempt would have used half of the delivery limit after
@@ -103,6 +105,7 @@ class SourceConsumer {
   // messages, and count their return, which brings them close to the limit.
   bool MustEndBeforeStop() const;
   bool is_warren() const { return is_warren_; }
+  bool KeepsStreamPositions() const;  // The source does, for this link.
   // Returns true if acknowledgements wait before the consumer ends.
   bool EndsQuietly() const {
     return (!is_warren_ && options_.is_quorum_queue) || options_.must_not_cancel;
@@ -135,6 +138,7 @@ class SourceConsumer {
     return CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
   }
   NearLimit::Risk RiskOf(int64_t returns) const;
+  bool RemembersPosition() const { return options_.reads_by_offset && !KeepsStreamPositions(); }
   bool MayCancel() const;
   bool MustProbe() const;
   uint16_t WantedPrefetch() const { return MustProbe() ? 1 : options_.prefetch; }
@@ -150,6 +154,7 @@ class SourceConsumer {
   void OnChanged();
   void GetMore();
   void OnDelivery(amqp::client::DeliveryView message);
+  void NoteOffset(const amqp::client::DeliveryView& message);
   void OnReport(const amqp::client::ReturnedView& report);
   amqp::DeliveryTag OnChannel(uint64_t tag) const {
     return amqp::DeliveryTag(tag - tags_.of_earlier_channels);

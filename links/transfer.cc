@@ -85,7 +85,9 @@ void Transfer::Start() {
   const std::string& queue = options_.source.consumer.queue;
   if (!memory.queue.empty() && memory.queue != queue) {
     memory.near_limit.Discard(run_->log(), "the link has another source queue");
+    StreamPosition position = std::move(memory.stream_position);  // It knows the new queue.
     memory = {};
+    memory.stream_position = std::move(position);
   }
   memory.queue = queue;
   const uint32_t limit = options_.source.delivery_limit;
@@ -274,7 +276,7 @@ void Transfer::Tick() {
   if (options_.when_empty == WhenEmpty::kContinue) next_count_ = run_->Now() + kCountInterval;
   commands_.FindQueue(options_.source.consumer.queue, [this](const auto& reply) {
     if (reply.ok()) return OnCounted(*reply);
-    if (absl::IsNotFound(reply.status())) run_->Fail(reply.status());
+    if (absl::IsNotFound(reply.status())) source_.Fail(reply.status());
   });
 }
 

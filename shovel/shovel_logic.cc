@@ -11,6 +11,7 @@
 
 #include "amqp/uri.h"
 #include "base/planted_bug.h"
+#include "base/text/text.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/definitions/table_json.h"
@@ -113,8 +114,12 @@ void ShovelLogic::Begin(links::LinkRun* run) {
     finish_at_ = run_->Now() + absl::Seconds(*keys_.delete_after_seconds);
   }
   if (keys_.source.queue) {
-    return commands_->EnsureQueue(QueueOf(keys_.source),
-                                  Then([this](const Reply& queue) { SetLimitAndStart(queue); }));
+    return commands_->FindQueue(source_queue_, [this](const Answer& found) {
+      auto start = Then([this](const Reply& queue) { SetLimitAndStart(queue); });
+      if (!absl::IsNotFound(found.status())) return start(found);
+      run_->memory().stream_position.ForgetOffsets();
+      commands_->DeclareQueue(QueueOf(keys_.source), std::move(start));
+    });
   }
   const bool is_planted = base::IsPlanted<links::LinkBug::kTemporaryQueue>(run->planted_bug());
   source_queue_.empty() || is_planted ? BindTemporaryQueue() : BindOwnQueue();
@@ -208,6 +213,7 @@ void ShovelLogic::StartTransfer(const Reply& queue) {
         run_, TransferOptions(), *channel,
         [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
     if (queue.messages != links::kUnknownMessages) run_->SetBacklog(queue.messages);
+    WarnOfStream(/*has_offsets=*/false);
     run_->SetRunning();
     transfer_->Start();
     if (purpose_ == Purpose::kRun) OnWake();
@@ -218,6 +224,9 @@ links::Transfer::Options ShovelLogic::TransferOptions() const {
   using WhenEmpty = links::Transfer::WhenEmpty;
   links::Transfer::Options options;
   options.source.consumer = Consumer();
+  const boost::json::value* const type = keys_.source.queue_arguments.if_contains("x-queue-type");
+  options.source.reads_by_offset = keys_.consumer_arguments.contains("x-stream-offset") ||
+                                   (type != nullptr && *type == "stream");
   options.source.prefetch = keys_.prefetch;
   options.source.delivery_limit = keys_.delivery_limit;
   options.source.has_siblings = keys_.workers > 1;
@@ -309,14 +318,30 @@ boost::json::object ShovelLogic::Describe() const {
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-bool ShovelLogic::Prepare(const client::DeliveryView& message, client::Message* outgoing) {
-  if (keys_.source.is_amqp10() && warning_.empty() &&
-      message.properties.find("x-stream-offset") != std::string_view::npos) {
+// A queue can have messages with an offset too, so the message alone proves no stream.
+void ShovelLogic::WarnOfStream(bool has_offsets) {
+  const links::SourceConsumer& source = transfer_->source();
+  const bool reads_by_offset = source.options().reads_by_offset;
+  if (!warning_.empty() || !(reads_by_offset || has_offsets)) return;
+  if (keys_.workers > 1) {
+    warning_ = "workers cannot share a stream: each one moves all its messages";
+  } else if (source.KeepsStreamPositions()) {
+    return;
+  } else if (reads_by_offset) {
     warning_ =
-        "with amqp10, a source stream keeps no position: after an interruption, the shovel begins "
-        "at its x-stream-offset again, and skips or repeats messages; use amqp091";
-    run_->log().Warning("shovel.no_position", {{"address", source_queue_}});
+        "the source keeps no position in its stream: if the shovel moves to another node, or its "
+        "node restarts, it begins at its x-stream-offset again";
+  } else {
+    warning_ =
+        "if the source is a stream, add x-stream-offset to src-consumer-args; otherwise the shovel "
+        "skips the messages that arrive during an interruption";
   }
+  run_->log().Warning("shovel.stream_source", {{"queue", source_queue_}, {"why", warning_}});
+}
+
+bool ShovelLogic::Prepare(const client::DeliveryView& message, client::Message* outgoing) {
+  if (!std::exchange(has_moved_, true))
+    WarnOfStream(absl::StrContains(base::Text(message.properties), "x-stream-offset"));
   const cluster::ShovelEnd& to = keys_.destination;
   if (to.queue && !to.is_amqp10()) {
     outgoing->routing_key = *to.queue;

@@ -77,6 +77,7 @@ class ShovelLogic final : public links::LinkLogic {
   bool HasLostBinding();
   uint32_t OwnRate() const;
 
+  void WarnOfStream(bool has_offsets);
   bool Prepare(const amqp::client::DeliveryView& message, amqp::client::Message* outgoing);
   std::string_view PropertiesOf(const amqp::client::DeliveryView& message);
   void AddHeaders(amqp::Table* headers) const;
@@ -91,6 +92,7 @@ class ShovelLogic final : public links::LinkLogic {
   std::string source_queue_;              // For an exchange, the queue that is bound to it.
   std::optional<uint64_t> messages_max_;  // That this attempt moves.
   std::string warning_;
+  bool has_moved_ = false;  // A message, in this attempt.
   std::unique_ptr<links::Transfer> transfer_;
   const HttpForwarder* http_ = nullptr;  // The sink, if the destination is an HTTP server.
   std::optional<base::MonotonicTime> finish_at_;

@@ -11,6 +11,10 @@ namespace warren::broker {
 // requests refusal reports, and enables kOnlyQueuesHeader.
 inline constexpr std::string_view kLinksCapability = "warren_links";
 
+// A property of `open` in AMQP 1.0: a link that reads a stream can have kLinkArgument and
+// kLinkFamilyArgument as properties, and then continues at its position.
+inline constexpr std::string_view kStreamPositionsCapability = "warren_stream_positions";
+
 // Consumer argument: a string that identifies one link across connections and nodes.
 // - Messages that the consumer returns never count towards the queue's delivery limit.
 // - The consumer replaces those of the same queue, link and user on other connections: they end,

@@ -94,7 +94,9 @@ void MessageConsumer::Settle(queue::Verdict verdict, queue::KeyRange keys) {
     next_ = first;  // The messages exceeded the prefetch limit of the channel.
     return StartAt(first);
   }
-  if (verdict != queue::Verdict::kSettle && verdict != queue::Verdict::kDeadLetter) return;
+  if (verdict != queue::Verdict::kSettle && verdict != queue::Verdict::kDeadLetter &&
+      verdict != queue::Verdict::kSent)
+    return;
   if (unacknowledged_.EraseRange(first.value(), keys.last.value() - 1) > 0) StorePosition();
 }
 

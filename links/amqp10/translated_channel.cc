@@ -317,8 +317,12 @@ void TranslatedChannel::Consume(const amqp::BasicConsume& method) {
                       {"x-stream-match-unfiltered", "rabbitmq:stream-match-unfiltered"},
                       {"x-sql-filter", "amqp:sql-filter"}},
                      true),
-                 .properties = TranslateArguments(method.arguments,
-                                                  {{"x-priority", "rabbitmq:priority"}}, false)});
+                 .properties = TranslateArguments(
+                     method.arguments,
+                     {{"x-priority", "rabbitmq:priority"},
+                      {broker::kLinkArgument, broker::kLinkArgument},
+                      {broker::kLinkFamilyArgument, broker::kLinkFamilyArgument}},
+                     false)});
   if (!link) return Close(ReplyCode::kResourceError, "the server allows too few links");
   consumers_[link->handle] = {.address = address,
                               .tag = std::string(method.consumer_tag),

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "broker/messages/sections.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::links {
 namespace {
@@ -48,9 +49,12 @@ size_t Translator::FromServer(std::string_view bytes) {
 void Translator::OnOpen(const amqp::Table& properties, bool has_link_pairs) {
   const amqp::Value* const product = properties.Find("product");
   context_.has_management = has_link_pairs && properties.Find("cluster_name") != nullptr;
+  amqp::Table capabilities{{std::string(broker::kSectionsCapability), true}};
+  if (properties.Find(broker::kStreamPositionsCapability) != nullptr)
+    capabilities.Set(broker::kStreamPositionsCapability, true);
   const std::string shown = amqp::EncodeTable(
       {{"product", product != nullptr && product->AsString() ? *product : amqp::Value("")},
-       {"capabilities", amqp::Table{{std::string(broker::kSectionsCapability), true}}}});
+       {"capabilities", capabilities}});
   Write(amqp::ConnectionStart{.version_minor = 9,
                               .server_properties = amqp::TableView(shown),
                               .mechanisms = "PLAIN AMQPLAIN EXTERNAL ANONYMOUS",

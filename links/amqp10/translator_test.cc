@@ -112,6 +112,28 @@ TEST(Amqp10TranslatorTest, DeclaresPublishesAndConsumes) {
   EXPECT_TRUE(application.is_closed);
 }
 
+TEST(Amqp10TranslatorTest, AStaleAnnotationDoesNotHideTheDeliveryCount) {
+  std::string message;
+  amqp10::Writer writer(&message);
+  amqp10::DescribeSection(amqp10::Section::kHeader, &writer);
+  const amqp10::Writer::Open header = writer.BeginList();
+  for (int i = 0; i < 4; ++i) writer.Null();
+  writer.Uint(7);
+  writer.End(header);
+  amqp10::DescribeSection(amqp10::Section::kMessageAnnotations, &writer);
+  const amqp10::Writer::Open annotations = writer.BeginMap();
+  writer.Symbol("x-delivery-count");
+  writer.Uint(2);
+  writer.End(annotations);
+  amqp10::DescribeSection(amqp10::Section::kData, &writer);
+  writer.Binary("body");
+
+  TranslatedMessages messages;
+  const auto received = messages.ToClient(message, TranslatedMessages::Body::kConverted);
+  const amqp::Properties properties = amqp::Properties::DecodeValid(received.content.properties);
+  EXPECT_EQ(properties.headers.value().Find("x-delivery-count")->AsInteger(), 7);
+}
+
 TEST(Amqp10TranslatorTest, SurvivesAChangeOfEachByteOfTheServer) {
   Application first;
   std::vector<std::string> parts = RunWithBroker(&first);

@@ -215,7 +215,7 @@ void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
 
 void LinkSet::Keep(LinkId link, Legacy legacy) {
   LinkMemory& memory = legacy.memory;
-  if (memory.near_limit.empty() && !memory.has_failed) return;
+  if (memory.near_limit.empty() && !memory.has_failed && memory.stream_position.empty()) return;
   memory.last_gap.clear();
   const bool has_only_copies = memory.near_limit.dropped() > 0;
   if (has_only_copies && Find(link) == nullptr) link.worker = 0;  // It may have fewer workers now.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/ports/link_extensions.h"
 #include "broker/ports/stream_handle.h"
 #include "protocols/amqp10/filter_set.h"
 
@@ -66,6 +67,10 @@ void ConsumingLink::Consume(const std::string& queue) {
     if (const amqp::Value* const value = properties.Find(property);
         value != nullptr && !is_for_stream)
       set.arguments.Set(argument, *value);
+  }
+  for (const std::string_view name : {kLinkArgument, kLinkFamilyArgument}) {
+    if (const amqp::Value* const value = properties.Find(name); value != nullptr && is_for_stream)
+      set.arguments.Set(name, *value);
   }
   options_.arguments = set.arguments;
   filters_ = std::move(set.applied);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/ports/link_extensions.h"
 #include "protocols/amqp10/connection.h"
 
 namespace warren::broker::amqp10_protocol {
@@ -128,6 +129,8 @@ void Connection::SendOpen() {
       writer.Symbol(name);
       writer.String(Printable(server.FindText(name).value_or("")));
     }
+    writer.Symbol(kStreamPositionsCapability);
+    writer.Bool(true);
     writer.Symbol("node");
     writer.String(NameOf(platform().node));
     writer.End(properties);

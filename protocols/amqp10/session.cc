@@ -442,6 +442,13 @@ void Session::Fail(Error error) {
   FlushLater();
 }
 
+// The protocol has no frame that would tell the link.
+void Session::OnSkipped(uint64_t first_offset, uint64_t messages) {
+  Report({Condition::kPreconditionFailed,
+          absl::StrCat("a link has skipped ", messages, " messages of its stream from offset ",
+                       first_offset, ": they were lost, removed by retention, or compressed")});
+}
+
 void Session::OnQueuesDeleted() {
   if (state_ != State::kLeaving) return;
   Send(Code::kEnd, [this](Writer& writer) {

@@ -129,6 +129,7 @@ class Session final : public ClientChannel {
   void Deliver(const Deliveries& deliveries) override;
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
   void OnQueuesDeleted() override;
+  void OnSkipped(uint64_t first_offset, uint64_t messages) override;
   void OnRoom() override { EndRequest(); }
   void OnAccessDecided() override;
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 
 from tests.harness import amqp10, runner
 from tests.harness.amqp.wire import Value
@@ -118,13 +119,18 @@ class PairTest(Amqp10Test):
             client.publish("x", "in", body)
         self.assertEqual(self.bodies(self.home, "in"), numbers(300))
 
-    def test_a_stream_as_source_is_reported(self):
+    def test_a_shovel_continues_in_a_stream_after_a_restart(self):
         self.queue(self.far.default_client, "log", queue_type="stream")
         self.publish(self.far, "log", [b"m"], headers={"x-größe": Value("S", "1")}, **{"content-type": "é"})
         self.shovel(self.far.uri, self.far.uri, **FROM | {"src_address": "/queues/log"}, **TO,
                     src_consumer_args={"x-stream-offset": "first"})
         self.assertEqual(self.get(self.far.default_client, "out").properties["headers"]["x-größe"].data, "1")
-        await_that(lambda: "no position" in self.home.api("GET", "/shovels")[1][0].get("warning", ""), "the status warns")
+        await_that(lambda: re.search(r"warren-link-\w+\s+1\b", self.far.ctl("list_stream_tracking", "log")), "the position is stored")
+        self.home.stop()
+        self.publish(self.far, "log", [*numbers(3), LAST])
+        self.home.start()
+        self.assertEqual(self.bodies(self.far, "out"), numbers(3))
+        self.assertNotIn("warning", self.home.api("GET", "/shovels")[1][0])
 
     def test_a_message_that_is_too_large_is_set_aside(self):
         small = one_node(self.enterContext, "small", {"max_message_size": "1000"})
@@ -152,6 +158,26 @@ class PairTest(Amqp10Test):
 
 class RabbitMqTest(Amqp10Test):
     only_if_named = WITH_RABBITMQ
+
+    def test_a_shovel_continues_in_a_stream_after_a_failure(self):
+        self.home = one_node(self.enterContext, "warren")
+        rabbit = start_rabbitmq(self.enterContext, lambda _: {})
+        keys = [{"src_queue": "log0"}]
+        if not rabbit.installation.version.startswith("3."):
+            keys.append(FROM | {"src_address": "/queues/log1"})
+        for number, each in enumerate(keys):
+            self.queue(rabbit.client(), f"log{number}", queue_type="stream")
+            self.queue(self.home.default_client, "out")
+            self.publish(rabbit, f"log{number}", [*numbers(50), LAST])
+            self.shovel(rabbit.uri, "amqp://", **each, src_consumer_args={"x-stream-offset": "first"})
+            self.assertEqual(self.bodies(self.home, "out"), numbers(50))
+            self.home.ctl("restart_shovel", "s")
+            self.publish(rabbit, f"log{number}", [b"later", LAST])
+            self.assertEqual(self.bodies(self.home, "out"), [b"later"])
+            rabbit.client().ask("queue.delete", {"queue": f"log{number}"})
+            self.queue(rabbit.client(), f"log{number}", queue_type="stream")
+            self.publish(rabbit, f"log{number}", [b"new", LAST])
+            self.assertEqual(self.bodies(self.home, "out"), [b"new"])
 
     def test_shovels_of_both_brokers_move_messages_in_both_directions(self):
         def shovels(rabbit):

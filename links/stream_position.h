@@ -1,0 +1,40 @@
+// StreamPosition: where a link continues in a stream whose broker does not store that for it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/time/time.h"
+
+#include "amqp/table.h"
+
+namespace warren::links {
+
+// Thread safety: a plain value.
+class StreamPosition {
+ public:
+  // Call for each attempt, with the x-stream-offset of the link's definition, if it has one. With
+  // another stream or offset, the link begins anew.
+  void Begin(const std::string& stream, const amqp::Value* offset);
+  // Returns the x-stream-offset for a consumer that starts now; nullopt for that of the definition.
+  std::optional<amqp::Value> OnConsume(absl::Time now);
+  // Requires: tags increase within an attempt, and `offset` is less than INT64_MAX.
+  void OnDelivered(uint64_t tag, int64_t offset);
+  void OnSettled(uint64_t tag) { unsettled_.erase(tag); }
+  // The stream may have been deleted, and the offsets of its successor begin again. If it was not,
+  // messages are repeated.
+  void ForgetOffsets();
+
+  bool empty() const { return !next_ && !since_; }
+
+ private:
+  std::string definition_;
+  bool begins_at_end_ = false;       // So its start is another one for each consumer.
+  std::optional<absl::Time> since_;  // Of the first consumer, if it began at the end.
+  std::optional<int64_t> next_;
+  std::map<uint64_t, int64_t> unsettled_;  // Offsets by delivery tag.
+};
+
+}  // namespace warren::links
