@@ -247,12 +247,16 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
     } else {
       continue;  // The group has a majority without the lost nodes.
     }
+    if (row.type().empty()) {  // Without a majority, the catalog may lack its latest entries.
+      row.set_name(absl::StrCat("group ", id.value()));
+      row.set_type("unknown");
+    }
     for (const auto& [node, replica] : group.replicas) {
       if (replica.given_up == 0) continue;
       absl::StrAppend(row.mutable_result(), "; after damage, ", member_list.NameOf(node),
                       " has lost ", replica.given_up,
-                      " entries of its log with their messages, and possibly all later ones since "
-                      "its last snapshot");
+                      " entries of its log with their messages; recently acknowledged messages may "
+                      "be delivered again");
     }
     rows.push_back(std::move(row));
   }
