@@ -24,6 +24,7 @@ warren_library(
     machine/inspecting.cc
     messages/lease_table.cc
     machine/machine.cc
+    machine/salvage.cc
     messages/message_chunk.cc
     messages/message_table.cc
     messages/message_table_codec.cc
@@ -97,6 +98,7 @@ warren_test(
     machine/machine_links_test.cc
     machine/machine_priority_test.cc
     machine/machine_redelivery_test.cc
+    machine/machine_salvage_test.cc
     machine/machine_sessions_test.cc
     machine/machine_single_active_test.cc
     machine/machine_snapshot_test.cc

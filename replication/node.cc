@@ -45,6 +45,7 @@ MachineKinds WithQueues(const QueueReplicaConfig& config, const NodePlatform& pl
                               .events = platform.queue_events};
   MachineKinds machines = platform.machines;
   machines[GroupKind::kQueue].traits = kQueueTraits;
+  machines[GroupKind::kQueue].stand_in = QueueReplica::StandIn();
   machines[GroupKind::kQueue].make = [config, sinks,
                                       scratch = std::make_shared<QueueScratch>()](Group* group) {
     return std::make_unique<QueueReplica>(config, group, sinks, scratch);

@@ -10,6 +10,7 @@
 #include "fmt/format.h"
 #include "replication/host/threads/machine_clock.h"
 #include "replication/log/disk/testing/simulated_env.h"
+#include "replication/session/queue_replica.h"
 
 namespace warren::node_sim {
 namespace {
@@ -134,6 +135,7 @@ replication::MachineKinds Node::Machines() {
                     replication::Group* group) { return owner_->MakeMachine(*this, of, group); },
         .traits = traits};
   }
+  machines[GroupKind::kQueue].stand_in = replication::QueueReplica::StandIn();
   return machines;
 }
 

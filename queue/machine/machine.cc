@@ -81,13 +81,7 @@ void Machine::MoveToOtherLog(const Move& move) {
   if (image.delayed_messages->live() > 0) image.delayed_messages.Make().Rewrite(rewrite);
   image.applied = move.applied;
   image.last_used = image.now = std::max(image.now, move.now);
-  for (const ReadySet::Level& level : image.ready.levels()) {
-    base::IntervalSet fresh = move.marks_as_delivered ? level.keys : base::IntervalSet();
-    fresh.Subtract(image.tries.keys());
-    for (const base::IntervalSet::Run& run : fresh.Runs()) {
-      image.tries.Put({OrderKey(run.first), OrderKey(run.last)}, {.acquired = 1, .failed = 0});
-    }
-  }
+  if (move.marks_as_delivered) MarkAsDelivered(image.ready, &image.tries);
   state_ = std::make_unique<QueueState>(std::move(image), PlantedBug::kNone);
 }
 

@@ -14,6 +14,13 @@ void QueueState::On(const Publish& command) {
     balance_.out[Departure::kDuplicate] += command.messages.size();
   }
   if (session == nullptr || repeated) return;
+  if (const PublishResult& result = AcceptAll(command); result.refused > 0) {
+    const auto refused = effects_->refused.begin() + result.first_refused;
+    session->refusals[command.stamp.number].assign(refused, effects_->refused.end());
+  }
+}
+
+const PublishResult& QueueState::AcceptAll(const Publish& command) {
   PublishResult result{.session = command.stamp.session,
                        .number = command.stamp.number,
                        .first_refused = static_cast<uint32_t>(effects_->refused.size())};
@@ -29,11 +36,7 @@ void QueueState::On(const Publish& command) {
   balance_.in[Arrival::kDeadLetter] += dead_letters;
   balance_.out[Departure::kDuplicate] += result.duplicates;
   result.refused = static_cast<uint32_t>(effects_->refused.size()) - result.first_refused;
-  if (result.refused > 0) {
-    const auto refused = effects_->refused.begin() + result.first_refused;
-    session->refusals[command.stamp.number].assign(refused, effects_->refused.end());
-  }
-  effects_->published.push_back(result);
+  return effects_->published.emplace_back(result);
 }
 
 void QueueState::RepeatResult(const SessionState& session, const Stamp& stamp) {
@@ -95,7 +98,7 @@ Refusal QueueState::Accept(const NewMessage& message, uint32_t slot, PublishResu
 }
 
 bool QueueState::MustRefuseForLength(uint32_t size) const {
-  if (config_.overflow == Overflow::kDropHead) return false;
+  if (config_.overflow == Overflow::kDropHead || IsSalvaging()) return false;
   const uint64_t messages = tallies_.ready.messages + tallies_.dead.messages + 1;
   const uint64_t bytes = tallies_.ready.bytes + tallies_.dead.bytes + size;
   return (config_.max_length && messages > *config_.max_length) ||

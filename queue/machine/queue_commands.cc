@@ -10,6 +10,7 @@ namespace warren::queue {
 void QueueState::On(const Configure& command) {
   if (!command.config.Validate().ok()) return;
   const DeadLetterStrategy before = Strategy();
+  ExtendSalvagedTtl(command.config);
   config_ = command.config;
   if (before == DeadLetterStrategy::kAtLeastOnce && Strategy() != before) {
     tallies_.dead = {};
@@ -117,7 +118,7 @@ void QueueState::ReportRemoved(const Command& command) {
   }
 }
 
-void QueueState::On(const Touch&) { last_used_ = now_; }
+void QueueState::On(const Touch&) { use_.last = now_; }
 
 void QueueState::On(const Tick&) {}
 

@@ -56,7 +56,11 @@ struct QueueImage {
   Balance balance;              // Only encoded from kImageVersionWithBalance on.
   Eras eras;                    // Only encoded from kImageVersionWithEras on.
   AnnotationTable annotations;  // Only encoded from kImageVersionWithAnnotations on.
+  OrderKey salvaged;            // Likewise.
 };
+
+// Each ready message then counts as acquired at least once.
+void MarkAsDelivered(const ReadySet& ready, DeliveryCountMap* tries);
 
 // An image begins with the version of its machine, so that a program without those rules refuses
 // it.

@@ -347,6 +347,8 @@ absl::StatusOr<QueueImage> ReadImage(base::Reader& reader, PlantedBug planted_bu
   }
   if (image.version >= kImageVersionWithAnnotations) {
     WARREN_ASSIGN_OR_RETURN(image.annotations, AnnotationTable::Read(reader));
+    image.salvaged = OrderKey(reader.Varint64().value_or(UINT64_MAX));
+    if (image.salvaged >= image.messages.next()) return DamagedImage("a salvaged key is unknown");
   }
   if (!reader.AtEnd()) return DamagedImage("truncated, or followed by other bytes");
   WARREN_RETURN_IF_ERROR(CheckStates(image));

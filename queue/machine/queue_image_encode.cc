@@ -160,7 +160,10 @@ std::string EncodeQueueImage(const QueueImage& image) {
     Balance::ForEachNumber(image.balance, [&](uint64_t each) { base::PutVarint64(&out, each); });
   }
   if (image.version >= kImageVersionWithEras) image.eras.AppendTo(&out);
-  if (image.version >= kImageVersionWithAnnotations) image.annotations.AppendTo(&out);
+  if (image.version >= kImageVersionWithAnnotations) {
+    image.annotations.AppendTo(&out);
+    base::PutVarint64(&out, image.salvaged.value());
+  }
   base::PutFixed32(&out, base::Crc32c(out));
   return out;
 }

@@ -29,13 +29,18 @@ void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effe
     return;
   }
   // The due work of this entry already follows the new rules.
-  if (const auto* upgrade = std::get_if<Upgrade>(&command)) On(*upgrade);
-  if (last_used_ == Time() || IsUsedByLeases()) last_used_ = now_;
+  if (const auto* upgrade = std::get_if<Upgrade>(&command); upgrade != nullptr && !IsSalvaging())
+    On(*upgrade);
+  if (use_.last == Time() || IsUsedByLeases()) use_.last = now_;
   expired_now_ = drops == Drops::kNow ? 0 : kWorkMax;
 
-  DoDueWork();
-  std::visit([this](const auto& each) { On(each); }, command);
-  if (removed_) return;
+  if (IsSalvaging()) {
+    Salvage(command);
+  } else {
+    DoDueWork();
+    std::visit([this](const auto& each) { On(each); }, command);
+  }
+  if (removed_ || IsSalvaging()) return;
   UpdateActive();
   Serve();
   RemoveDrainedCredit();
@@ -61,7 +66,7 @@ std::optional<Time> QueueState::NextDeadline() const {
   consider(messages_.NextExpiry());
   consider(producers_.NextDeadline(config_.producers));
   if (config_.deduplication) consider(deduplication_.NextDeadline(*config_.deduplication));
-  if (last_used_ != Time()) consider(QueueExpiresAt());
+  if (use_.last != Time()) consider(QueueExpiresAt());
   if (config_.overflow == Overflow::kDropHead && !ready_.empty() && IsOverLimits()) consider(now_);
   return next;
 }

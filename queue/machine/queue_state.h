@@ -27,6 +27,7 @@
 #include "queue/messages/ready_set.h"
 #include "queue/messages/retry_schedule.h"
 #include "queue/planted_bug.h"
+#include "queue/salvage.h"
 #include "queue/types.h"
 
 namespace warren::queue {
@@ -87,6 +88,8 @@ class QueueState {
   static constexpr size_t kWorkMax = 1024;
   static constexpr Span kExpiryRepeat = 10 * kSecond;  // Between two Effects::queue_expired.
 
+  static constexpr Span kSalvageGrace = 300 * kSecond;
+
   enum class ReturnKind : uint8_t { kReturned, kFailed, kReplaced };
 
   void On(const Publish& command);
@@ -126,6 +129,16 @@ class QueueState {
   DeadLetter MakeDeadLetter(OrderKey key, DeathReason reason, bool confirm) const;
   DeadLetterStrategy Strategy() const;
 
+  // salvage.cc
+  bool IsSalvaging() const {
+    return !sessions_.all().empty() && sessions_.all().rbegin()->first == kSalvageSession;
+  }
+  void BeginSalvage();
+  void BeginSalvageEra(Era logged);
+  void Salvage(const Command& command);
+  void EndSalvage();
+  void ExtendSalvagedTtl(const QueueConfig& next);
+
   // timed_work.cc
   void DoDueWork();
   void EndSuspectedSessions();
@@ -138,6 +151,7 @@ class QueueState {
   std::optional<Time> QueueExpiresAt() const;
 
   // publishing.cc
+  const PublishResult& AcceptAll(const Publish& command);
   bool MustRefuseForLength(uint32_t size) const;
   Refusal Accept(const NewMessage& message, uint32_t slot, PublishResult& result);
   void Store(const NewMessage& message, Position position);
@@ -201,8 +215,13 @@ class QueueState {
   Time now_;
   Time previous_now_;  // Before the current Apply().
   bool removed_ = false;
-  Time last_used_;        // 0 until the first Apply().
-  Time expiry_reported_;  // When Effects::queue_expired was last set; 0 if never.
+  struct Use {             // For QueueConfig::expires.
+    Time last;             // 0 until the first Apply().
+    Time expiry_reported;  // When Effects::queue_expired was last set; 0 if never.
+  };
+  Use use_;
+
+  OrderKey salvaged_;  // Messages up to this one do not count for drop-head.
 
   MessageTable messages_;
   Eras eras_;

@@ -118,7 +118,7 @@ void QueueState::RemoveDrainedCredit() {
 
 void QueueState::On(const Get& command) {
   if (Admit(command.stamp) == nullptr) return;
-  last_used_ = now_;
+  use_.last = now_;
   GetResult result{.session = command.stamp.session, .number = command.stamp.number};
   if (command.ignores_consumers ||
       (!consumers_.HasExclusive() && !config_.single_active_consumer)) {
@@ -145,9 +145,21 @@ void QueueState::On(const Get& command) {
 // ---- Limits -------------------------------------------------------------------------------------
 
 // For kDropHead. Dead letters do not count: each dropped message could become another one.
+// Salvaged messages may have been acknowledged, so they must not push others out.
 bool QueueState::IsOverLimits() const {
-  return (config_.max_length && tallies_.ready.messages > *config_.max_length) ||
-         (config_.max_length_bytes && tallies_.ready.bytes > *config_.max_length_bytes);
+  const auto exceeds = [this](const MessageTotals& totals) {
+    return (config_.max_length && totals.messages > *config_.max_length) ||
+           (config_.max_length_bytes && totals.bytes > *config_.max_length_bytes);
+  };
+  MessageTotals counted = tallies_.ready;
+  if (salvaged_ == OrderKey() || !exceeds(counted)) return exceeds(counted);
+  for (const ReadySet::Level& level : ready_.levels()) {
+    for (const base::IntervalSet::Run& run : level.keys.Runs()) {
+      if (run.first > salvaged_.value()) break;
+      counted -= Count({OrderKey(run.first), std::min(OrderKey(run.last), salvaged_)});
+    }
+  }
+  return exceeds(counted);
 }
 
 void QueueState::EnforceLimits() {

@@ -42,6 +42,7 @@ SessionState* QueueState::Admit(const Stamp& stamp, bool* repeated) {
 // ---- Sessions -----------------------------------------------------------------------------------
 
 void QueueState::On(const AttachSession& command) {
+  if (command.session == kSalvageSession) return BeginSalvage();
   SessionState* session = sessions_.Find(command.session);
   if (session != nullptr && command.epoch <= session->epoch) {
     Report(SessionEventKind::kFenced, command.session, session->epoch, SessionNumber());
@@ -167,7 +168,7 @@ void QueueState::On(const AttachConsumer& command) {
   consumer.timeout = command.timeout;
   consumer.link = command.link;
   consumers_.Attach(std::move(consumer));
-  last_used_ = now_;
+  use_.last = now_;
   Report(ConsumerEventKind::kAttached, id);
 }
 
@@ -181,7 +182,7 @@ void QueueState::On(const CancelConsumer& command) {
 }
 
 void QueueState::Cancel(Consumer& consumer, ConsumerEventKind kind) {
-  if (!consumer.cancelled) last_used_ = now_;
+  if (!consumer.cancelled) use_.last = now_;
   consumers_.Cancel(consumer);
   effects_->consumers.push_back(
       {.kind = kind, .consumer = consumer.id, .of_link = consumer.link.has_value()});

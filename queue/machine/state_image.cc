@@ -18,8 +18,8 @@ QueueImage QueueState::TakeImage() const {
   image.applied = applied_;
   image.now = now_;
   image.removed = removed_;
-  image.last_used = last_used_;
-  image.expiry_reported = expiry_reported_;
+  image.last_used = use_.last;
+  image.expiry_reported = use_.expiry_reported;
   image.messages = messages_;
   image.ready = ready_;
   image.tries = tries_;
@@ -37,6 +37,7 @@ QueueImage QueueState::TakeImage() const {
   image.balance = balance_;
   image.eras = eras_;
   image.annotations = annotations_;
+  image.salvaged = salvaged_;
   if (Planted<PlantedBug::kSnapshotForgetsAcks>()) {
     const uint64_t forgotten =
         std::min(balance_.in[Arrival::kPublished], balance_.out[Departure::kAcknowledged]);
@@ -52,8 +53,8 @@ void QueueState::SetState(QueueImage image) {
   applied_ = image.applied;
   now_ = image.now;
   removed_ = image.removed;
-  last_used_ = image.last_used;
-  expiry_reported_ = image.expiry_reported;
+  use_.last = image.last_used;
+  use_.expiry_reported = image.expiry_reported;
   messages_ = std::move(image.messages);
   ready_ = std::move(image.ready);
   tries_ = std::move(image.tries);
@@ -66,6 +67,7 @@ void QueueState::SetState(QueueImage image) {
   balance_ = image.balance;
   eras_ = std::move(image.eras);
   annotations_ = std::move(image.annotations);
+  salvaged_ = image.salvaged;
   outbox_ = Outbox();
   drained_.clear();
 

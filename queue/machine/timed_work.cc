@@ -92,18 +92,19 @@ std::optional<Time> QueueState::QueueExpiresAt() const {
   // A quota must not drop the dead letters that were put back.
   if (tallies_.dead.messages > 0 && Strategy() != DeadLetterStrategy::kAtLeastOnce)
     return std::nullopt;
-  const Time due = After(last_used_, *config_.expires);
-  return expiry_reported_ == Time() ? due : std::max(due, After(expiry_reported_, kExpiryRepeat));
+  const Time due = After(use_.last, *config_.expires);
+  return use_.expiry_reported == Time() ? due
+                                        : std::max(due, After(use_.expiry_reported, kExpiryRepeat));
 }
 
 bool QueueState::IsQueueExpired() const {
-  return QueueExpiresAt() && After(last_used_, *config_.expires) <= now_;
+  return QueueExpiresAt() && After(use_.last, *config_.expires) <= now_;
 }
 
 void QueueState::ExpireQueue() {
   const std::optional<Time> due = QueueExpiresAt();
   if (!due || *due > now_) return;
-  expiry_reported_ = now_;
+  use_.expiry_reported = now_;
   effects_->queue_expired = true;
 }
 

@@ -13,6 +13,11 @@ GroupTraits TraitsOf(const MachineKinds& kinds, const raft::Snapshot& snapshot) 
   return TraitsOf(kinds, KindOfState(snapshot.state));
 }
 
+base::Bytes StandInOf(const MachineKinds& kinds, const raft::SnapshotRef& snapshot) {
+  const auto found = snapshot == nullptr ? kinds.end() : kinds.find(KindOfState(snapshot->state));
+  return found == kinds.end() ? base::Bytes() : found->second.stand_in;
+}
+
 std::optional<GroupKind> FindCopyKind(const MachineKinds& kinds, GroupKind kind) {
   for (const auto& [other, machine] : kinds) {
     if (machine.traits.copy_of == kind) return other;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/bytes.h"
 #include "raft/snapshot.h"
 #include "replication/protocol/group_traits.h"
 #include "replication/protocol/state_machine.h"
@@ -19,6 +20,9 @@ struct MachineKind {
   // use only its GroupHandle.
   std::function<std::unique_ptr<StateMachine>(Group* group)> make;
   GroupTraits traits = {};
+  // The command that replaces an entry which no member has any more, if later entries are kept.
+  // Without one, the machine just does not see the lost entry.
+  base::Bytes stand_in = {};
 };
 using MachineKinds = std::map<GroupKind, MachineKind>;
 
@@ -26,6 +30,7 @@ using MachineKinds = std::map<GroupKind, MachineKind>;
 GroupTraits TraitsOf(const MachineKinds& kinds, GroupKind kind);
 // Returns the traits of the group that has taken the snapshot.
 GroupTraits TraitsOf(const MachineKinds& kinds, const raft::Snapshot& snapshot);
+base::Bytes StandInOf(const MachineKinds& kinds, const raft::SnapshotRef& snapshot);  // Or nothing.
 // Returns the kind that copies groups of this one, if there is any.
 std::optional<GroupKind> FindCopyKind(const MachineKinds& kinds, GroupKind kind);
 

@@ -21,8 +21,8 @@ constexpr Index kFirstLoggedEntry(2);
 // branches must get other ids. No other id may depend on earlier branches: a replica may lack them.
 void History::BeginBranch(const raft::Entry& entry, bool begins_term) {
   const uint64_t previous = empty() ? 0 : branches_.back().id.value();
-  const bool is_replacement =
-      entry.type == raft::EntryType::kNormal && entry.payload.empty() && !begins_term;
+  const bool is_replacement = entry.type == raft::EntryType::kNormal && IsEmpty(entry) &&
+                              (!begins_term || entry.time == kStandInTime);
   const bool is_damaged = (previous & kAfterDamage) != 0 || is_replacement;
   uint64_t id = is_damaged ? previous : 0;
   for (const uint64_t part : {entry.id.index.value(), entry.id.term.value(), entry.time.value(),
@@ -30,7 +30,7 @@ void History::BeginBranch(const raft::Entry& entry, bool begins_term) {
     id = base::Rng(id, part).Next();
   }
   id = (id & ~(kOfEmptyEntries | kAfterDamage)) | kNeverNone;
-  if (entry.payload.empty()) id |= kOfEmptyEntries;
+  if (IsEmpty(entry)) id |= kOfEmptyEntries;
   if (is_damaged) id |= kAfterDamage;
   if (MayHaveForgotten()) branches_.erase(branches_.begin());
   branches_.push_back({entry.id.index, BranchId(id)});

@@ -15,6 +15,9 @@ namespace warren::replication {
 
 using BranchId = base::Identity<struct BranchIdTag>;
 
+// The time of a command that replaces a lost entry. A history treats it as an empty entry.
+inline constexpr raft::LogTime kStandInTime{1};
+
 // An index and a term identify an entry only as long as no committed entry is lost. A log that was
 // restored or recovered uses both again. So a history divides a log into *branches*. One begins
 // with each term, and where empty entries and others alternate. Its id is a hash of its first
@@ -39,7 +42,7 @@ class History {
   // Call for each committed entry.
   void Append(const raft::Entry& entry, bool begins_term) {
     const bool alternates =
-        !empty() && entry.payload.empty() != ((branches_.back().id.value() & kOfEmptyEntries) != 0);
+        !empty() && IsEmpty(entry) != ((branches_.back().id.value() & kOfEmptyEntries) != 0);
     if (begins_term || alternates) BeginBranch(entry, begins_term);
     last_ = entry.id.index;
   }
@@ -77,6 +80,9 @@ class History {
     friend bool operator==(const Branch&, const Branch&) = default;
   };
 
+  static bool IsEmpty(const raft::Entry& entry) {
+    return entry.payload.empty() || entry.time == kStandInTime;
+  }
   void BeginBranch(const raft::Entry& entry, bool begins_term);
   raft::Index EndOf(size_t branch) const;
 

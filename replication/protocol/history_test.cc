@@ -42,6 +42,14 @@ TEST(HistoryTest, TheSameTermAndIndexDoNotHideOtherEntries) {
   }
 }
 
+TEST(HistoryTest, AStandInDiffersFromTheLostEntry) {
+  const HistoryLog saved = HistoryLog().Elect().Write(10, 3);
+  const History before = HistoryLog(saved).Write(20, 5).Elect().Write(30, 1).history;
+  const History after =
+      HistoryLog(saved).Write(kStandInTime.value(), 1).Write(20, 4).Elect().Write(30, 1).history;
+  EXPECT_EQ(LastShared(before, after), saved.history.last());
+}
+
 TEST(HistoryTest, FindsAForkWithinATerm) {
   const HistoryLog saved = HistoryLog().Elect().Write(10, 3);
   const History before = HistoryLog(saved).Write(11, 5).history;

@@ -155,6 +155,10 @@ struct LostKeys {
 };
 
 struct DeliveredMessage {
+  // As `failed`: no replica has the content. The session removes the message, and hides it from its
+  // client. Requires: kProtocolEnvelopes.
+  static constexpr uint32_t kLost = UINT32_MAX;
+
   OrderKey key;
   uint32_t acquired = 0;  // See queue::DeliveredRange.
   uint32_t failed = 0;

@@ -29,6 +29,7 @@ inline constexpr uint32_t kProtocolEras = 12;
 // A command of a session can wait for a shared round.
 inline constexpr uint32_t kProtocolSharedRounds = 13;
 // A stored message can have an envelope, for AMQP 1.0. Consumers can annotate messages.
+// Sessions skip lost messages.
 inline constexpr uint32_t kProtocolEnvelopes = 14;
 
 }  // namespace warren::replication

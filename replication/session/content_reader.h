@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 
 #include "replication/protocol/state_machine.h"
+#include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
 #include "replication/session/queue_events.h"
 
@@ -47,6 +48,7 @@ class ContentReader {
     if (annotations.empty() || events_ == nullptr) return entry.Content(slot);
     return events_->Annotate(entry.Content(slot), annotations);
   }
+  bool ReportsLoss() const { return group_->protocol() >= kProtocolEnvelopes; }
   bool Has(raft::Index index) const { return here_.contains(index); }
   void Put(raft::Index index, const base::Bytes& payload);
 

@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "queue/command_codec.h"
+#include "queue/salvage.h"
 #include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
 
@@ -51,6 +52,8 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
       sinks_(sinks),
       machine_(machine),
       reader_(group, config.read_cache_bytes_max, sinks.events) {
+  if (const auto salvage = machine->FindSession(queue::kSalvageSession))
+    Housekeep(queue::DetachSession{.session = salvage->session, .epoch = salvage->epoch});
   if (!machine->ListSessions().empty()) {
     unclaimed_at_ = After(group->Clock(), config.unclaimed_timeout);
   }

@@ -302,6 +302,7 @@ void QueueLeader::PumpDeadLetters() {
     RetryAfter(config_.busy_retry);
   }
   std::vector<DeadLetterWithContent> ready;
+  queue::ConfirmDeadLetters lost;
   for (; left > 0; --left) {
     const queue::DeadLetter& letter = dead_letters_.letters().front();
     const ContentReader::Found found = reader_.Find(raft::Index(letter.position.entry.value()));
@@ -312,8 +313,14 @@ void QueueLeader::PumpDeadLetters() {
     } else if (found.entry == nullptr && !found.gone) {
       dead_letters_.set_requested(std::max<size_t>(dead_letters_.requested(), 1));
       break;
+    } else if (letter.confirm) {
+      lost.confirmed.push_back({letter.key, letter.key});
     }
     dead_letters_.PassFirst();
+  }
+  if (!lost.confirmed.empty()) {  // They would keep their places in the window.
+    Housekeep(lost);
+    RetryAfter(config_.busy_retry);
   }
   if (!ready.empty()) sinks_.dead_letters->OnDeadLetters(group_->group(), ready);
   if (dead_letters_.empty()) return;

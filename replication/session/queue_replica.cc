@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "queue/command_codec.h"
+#include "queue/salvage.h"
 #include "replication/session/queue_entry.h"
 #include "replication/session/queue_leader.h"
 
@@ -26,6 +27,12 @@ QueueReplica::~QueueReplica() = default;
 
 std::string QueueReplica::InitialState(const queue::QueueConfig& config) {
   return queue::Machine(config).TakeSnapshot().Serialize();
+}
+
+base::Bytes QueueReplica::StandIn() {
+  return PackCommand(queue::AttachSession{
+                         .session = queue::kSalvageSession, .epoch = SessionEpoch(1), .held = {}})
+      .bytes;
 }
 
 // ---- State --------------------------------------------------------------------------------------

@@ -72,6 +72,7 @@ class QueueReplica final : public StateMachine {
 
   // Returns the initial state for GroupSpec::state. Requires: config.Validate().ok().
   static std::string InitialState(const queue::QueueConfig& config);
+  static base::Bytes StandIn();  // See MachineKind::stand_in.
 
   void Apply(const raft::Entry& entry) override;
   Reply LastResult() const override;

@@ -193,6 +193,7 @@ GetId Session::Impl::Get(bool auto_settle, bool ignores_consumers) {
   PendingGet get;
   get.id = last_get_;
   get.auto_settle = auto_settle;
+  get.ignores_consumers = ignores_consumers;
   get.number = AddCommand(
       queue::Get{.stamp = {}, .auto_settle = auto_settle, .ignores_consumers = ignores_consumers});
   gets_.push_back(get);

@@ -81,6 +81,7 @@ class Session::Impl {
     GetId id;
     SessionNumber number;
     bool auto_settle = false;
+    bool ignores_consumers = false;
     std::optional<GotResult> result;  // If `found`, the message itself has not arrived yet.
     bool again = false;               // One of the redelivered messages is the answer.
   };
@@ -128,6 +129,7 @@ class Session::Impl {
   void OnConsumer(const ConsumerNews& news);
   void OnGot(const GotResult& got);
   void OnDelivered(DeliveredMessages&& delivered);
+  void RemoveLost(ConsumerNumber consumer, std::vector<DeliveredMessage>& messages);
   void GiveBack(ConsumerNumber consumer, OrderKey key);
   void OnGotMessage(bool again, DeliveredMessage&& message);
   void PublishAgainUnderNewNumber(SessionNumber applied);

@@ -10,6 +10,8 @@ namespace {
 
 constexpr uint32_t kDamagedMax = 8;  // After this many consecutive refusals the session ends.
 
+bool IsLost(const DeliveredMessage& message) { return message.failed == DeliveredMessage::kLost; }
+
 }  // namespace
 
 // A member that was asked before it became leader reports when it does. Without that, the session
@@ -221,8 +223,26 @@ void Session::Impl::OnDelivered(DeliveredMessages&& delivered) {
   const bool again = delivered.again &&
                      !base::IsPlanted<SessionPlantedBug::kLeaseLostOnAttach>(config_.planted_bug);
   consumers_.Deliver(delivered.consumer, again, delivered.messages);
+  if (std::ranges::any_of(delivered.messages, IsLost))
+    RemoveLost(delivered.consumer, delivered.messages);
   if (delivered.messages.empty()) return;
   events_.Delivered(delivered.consumer, std::move(delivered.messages));
+}
+
+// Otherwise they would keep their places in the prefetch limit, or use up the credit.
+void Session::Impl::RemoveLost(ConsumerNumber consumer, std::vector<DeliveredMessage>& messages) {
+  for (const DeliveredMessage& message : messages) {
+    if (!IsLost(message)) continue;
+    Settle({.consumer = consumer,
+            .verdict = queue::Verdict::kSettle,
+            .keys = {.first = message.key, .last = message.key},
+            .not_before = {}});
+  }
+  SealSettles();
+  const auto lost = static_cast<uint32_t>(std::erase_if(messages, IsLost));
+  const BookedConsumer* const booked = consumers_.Find(consumer);
+  if (booked != nullptr && booked->drain == SessionNumber())
+    GrantCredit(consumer, lost, /*drain=*/false);
 }
 
 // Returns a redelivered message that is not needed any more: for a consumer that was cancelled and
@@ -266,8 +286,19 @@ void Session::Impl::OnGotMessage(bool again, DeliveredMessage&& message) {
     std::vector<DeliveredMessage> one = {message};
     consumers_.Deliver(ConsumerNumber(), false, one);
   }
+  if (IsLost(message) && TakesCommands()) {
+    std::vector<DeliveredMessage> one = {message};
+    RemoveLost(ConsumerNumber(), one);
+    PendingGet get = *at;
+    gets_.erase(at);
+    get.result.reset();
+    get.again = false;
+    get.number = AddCommand(queue::Get{
+        .stamp = {}, .auto_settle = get.auto_settle, .ignores_consumers = get.ignores_consumers});
+    return gets_.push_back(get);
+  }
   events_.Got({.id = at->id,
-               .kind = GetOutcome::Kind::kFound,
+               .kind = IsLost(message) ? GetOutcome::Kind::kEmpty : GetOutcome::Kind::kFound,
                .message = std::move(message),
                .ready_left = at->result ? at->result->ready_left : 0});
   gets_.erase(at);

@@ -63,24 +63,27 @@ void SessionSendQueue::Close() {
   open_messages_ = 0;
 }
 
-void SessionSendQueue::Put(const Range& range, const QueueEntry& entry, uint64_t messages,
+void SessionSendQueue::Put(const Range& range, const QueueEntry* entry, uint64_t messages,
                            const ContentReader& reader) {
   for (uint64_t i = 0; i < messages; ++i) {
     const uint64_t slot = range.range.first.slot + i;
-    if (slot >= entry.slots()) return;  // There is no content to deliver.
+    const bool is_lost = entry == nullptr || slot >= entry->slots();
+    if (is_lost && !reader.ReportsLoss()) return;
     Outcome& outcome = Open(Rank::kDelivery);
     if (outcome.deliveries.empty() || outcome.deliveries.back().consumer != range.consumer ||
         outcome.deliveries.back().again != range.again) {
       outcome.deliveries.push_back(
           {.consumer = range.consumer, .again = range.again, .messages = {}});
     }
-    base::Bytes content =
-        reader.ContentOf(entry, static_cast<uint32_t>(slot), range.range.annotations);
+    base::Bytes content;
+    if (!is_lost)
+      content = reader.ContentOf(*entry, static_cast<uint32_t>(slot), range.range.annotations);
+    const uint32_t failed = is_lost ? DeliveredMessage::kLost : range.range.failed;
     open_bytes_ += content.size();
     ++open_messages_;
     outcome.deliveries.back().messages.push_back({.key = range.range.keys.first + i,
                                                   .acquired = range.range.acquired,
-                                                  .failed = range.range.failed,
+                                                  .failed = failed,
                                                   .content = std::move(content),
                                                   .era = range.era});
   }
@@ -91,7 +94,7 @@ bool SessionSendQueue::PumpRange(Range& range, ContentReader& reader) {
     const Piece piece = FirstPiece(range.range);
     const ContentReader::Found found = reader.Find(piece.entry);
     if (found.entry == nullptr && !found.gone) return false;
-    if (found.entry != nullptr) Put(range, *found.entry, piece.messages, reader);
+    Put(range, found.entry, piece.messages, reader);
     if (piece.messages >= range.range.keys.size()) return true;
     DropPiece(range.range, piece.messages);
   }

@@ -79,7 +79,7 @@ class SessionSendQueue {
   enum class Rank : uint8_t { kNothing, kAttached, kConsumer, kLost, kDelivery, kFate };
   Outcome& Open(Rank rank);
   void Close();
-  void Put(const Range& range, const QueueEntry& entry, uint64_t messages,
+  void Put(const Range& range, const QueueEntry* entry, uint64_t messages,
            const ContentReader& reader);
   bool PumpRange(Range& range, ContentReader& reader);  // Returns false if it must wait.
   void WantAhead(ContentReader& reader) const;

@@ -253,7 +253,16 @@ TEST_F(SessionSendQueueTest, LaterEntriesAreReadAheadUpToTheLimit) {
               ElementsAre(raft::Index(10), raft::Index(20), raft::Index(21), raft::Index(22)));
 }
 
-TEST_F(SessionSendQueueTest, LostContentIsSkipped) {
+TEST_F(SessionSendQueueTest, LostContentIsReported) {
+  reader_.Put(raft::Index(11), base::Bytes());
+  line_.Deliver(kOne, false, Entries(1, 1, 11));
+  const std::vector<Outcome> outcomes = TakeAll();
+  ASSERT_EQ(outcomes.size(), 1u);
+  EXPECT_EQ(outcomes[0].deliveries.at(0).messages.at(0).failed, DeliveredMessage::kLost);
+}
+
+TEST_F(SessionSendQueueTest, LostContentIsSkippedForOlderSessions) {
+  group_.cluster_protocol = kProtocolSharedRounds;
   reader_.Put(raft::Index(11), base::Bytes::Copy("no entry"));
   Put(10, {"a"});
   Put(12, {"c"});

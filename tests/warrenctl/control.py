@@ -1,6 +1,7 @@
 """Tests of commands that control a node's process, change its settings at run time, or manage
 plugins."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -8,7 +9,7 @@ import tempfile
 import unittest
 import unittest.mock
 
-from tests.harness import http_client
+from tests.harness import amqp10, http_client
 from tests.harness.amqp import wire
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
@@ -151,6 +152,12 @@ class ControlTest(unittest.TestCase):
         client.ask("basic.consume", {"queue": "traces", "no-ack": True})
         client.publish("amq.topic", "key", b"traced")
         self.assertEqual(client.next().body, b"traced")
+        other = self.enterContext(contextlib.closing(amqp10.Client(self.node)))
+        sections = {amqp10.PROPERTIES: [None, None, None, "key"], amqp10.VALUE: "text"}
+        other.send("/exchanges/amq.topic/key", b"".join(amqp10.encode(amqp10.Described(*each)) for each in sections.items()))
+        trace = client.next()
+        self.assertEqual(trace.body, b"text")
+        self.assertIn("subject", str(trace.properties["headers"]["sections"]))
         self.ctl("trace_off")
         self.assertEqual(self.rows("list_vhosts", "tracing"), [{"tracing": False}])
 

@@ -1,11 +1,13 @@
 """Tests of nodes that return after recover_majority has declared them lost."""
 
+import contextlib
 import json
 import pathlib
 import shutil
 import socket
 import tempfile
 
+from tests.harness import amqp10
 from tests.harness.amqp import wire
 from tests.harness.waiting import await_that
 from tests.warrenctl import formation
@@ -259,6 +261,23 @@ class LostNodesReturnTest(WithRecovery):
             self.assertEqual(self.severity(node), ["critical"])
 
 
+class AnnotationTest(WithRecovery):
+    def test_annotations_survive_empty_disks_and_a_lost_majority(self):
+        def receive(node, outcome):
+            with contextlib.closing(amqp10.Client(node)) as client:
+                return client.receive("/queues/q", outcome)
+
+        publish(self.a, "q", b"old", **QUORUM)
+        receive(self.a, amqp10.Described(amqp10.MODIFIED, [False, False, {amqp10.Symbol("x-why"): "busy"}]))
+        self.assertIn(b"busy", receive(self.a, amqp10.Described(amqp10.RELEASED, [])))
+        self.replace(self.c)
+        for node in (self.a, self.b):
+            node.kill()
+        self.recover(self.c, "a,b")
+        await_that(lambda: messages(self.c).get("q") == 1, "the queue is back")
+        self.assertIn(b"busy", receive(self.c, amqp10.Described(amqp10.ACCEPTED, [])))
+
+
 class DamagedSurvivor(WithRecovery):
     def test_the_cluster_continues_with_a_node_that_cannot_vote(self):
         publish(self.a, "q", b"one", **QUORUM)
@@ -287,7 +306,7 @@ class DamagedSurvivor(WithRecovery):
         self.start(self.a, self.b)
         await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
         self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok; .* has lost 1 entries")
-        await_that(lambda: messages(self.a).get("q") in (3, 4), "the queue is back")
+        await_that(lambda: messages(self.a).get("q") == 4, "the queue is back")
 
     def test_a_backlog_loses_only_its_damaged_message(self):
         publish(self.b, "q", b"all have it", **QUORUM)
@@ -301,6 +320,47 @@ class DamagedSurvivor(WithRecovery):
         await_that(lambda: "has fetched" in self.a.attempt("recover_majority", self.c.name).stdout, "the replica is awaited")
         self.assertIn("has lost 1 entries", self.a.ctl("recover_majority", self.c.name, "--for-good"))
         await_that(lambda: (messages(self.a).get("q") or 0) >= 400, "the queue is back")
+        client = self.a.client()
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.ask("basic.consume", {"queue": "q"})
+        bodies = []
+        while b"order 399" not in bodies:
+            delivery = client.next()
+            bodies.append(delivery.body[:9])
+            client.say("basic.ack", {"delivery-tag": delivery.fields["delivery-tag"]})
+        self.assertNotIn(b"order 003", bodies)
+        self.assertGreater(len(bodies), 380)  # An entry has up to 1 MiB.
+        await_that(lambda: messages(self.a).get("q") == 0, "no lost message remains")
+
+    def test_the_only_replica_keeps_what_follows_its_damage(self):
+        client = self.a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        client.ask("confirm.select", {})
+        bodies = [b"order %03d" % number for number in range(30)]
+        for body in bodies:
+            client.publish("", "q", body + bytes(5000), **{"delivery-mode": 2})
+            self.assertEqual(client.next().name, "basic.ack")
+        for _ in range(10):
+            client.ask("basic.get", {"queue": "q", "no-ack": True})
+        self.a.stop()
+        self.damage(self.a, bodies[3])
+        self.start(self.a)
+        await_that(lambda: messages(self.a).get("q"), "the queue is back")
+        found = self.a.client().take_all("q")
+        self.assertEqual([frame.body[:9] for frame in found], bodies[:3] + bodies[4:])
+        self.assertTrue(all(frame.fields["redelivered"] for frame in found))
+
+    def test_the_only_replica_serves_the_backlog_behind_its_damage(self):
+        client = self.a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        client.publish_confirmed("q", [b"order %03d" % number + bytes(90_000) for number in range(400)])
+        self.a.stop()
+        self.damage(self.a, b"order 020")
+        self.start(self.a)
+        await_that(lambda: messages(self.a).get("q"), "the queue is back")
+        bodies = [frame.body[:9] for frame in self.a.client().take_all("q")]
+        self.assertNotIn(b"order 020", bodies)
+        self.assertEqual(bodies[-350:], [b"order %03d" % number for number in range(50, 400)])
 
     @staticmethod
     def damage(node, text):

@@ -357,6 +357,7 @@ class Group final : public GroupHandle {
   void OnNothingMissing();
   void RepeatFailedReads();
   void MaybeAcceptLoss();
+  void GiveUpDamaged();
   absl::Status AcceptLoss(const log::RecoveredGroup& found);
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);

@@ -224,31 +224,31 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   if (applied) repair_.given_up() += needed.size();
   needed.EraseRange(found.base.id.index.value() + 1, base::IntervalSet::kPositionMax);
   needed.IntersectWith(found.live);
+  std::vector<raft::Entry> stand_ins;
   if (!keeps_later && above.has_value()) {
     if (applied) repair_.given_up() += found.last.index.value() - above->first;
     pending.write.hard_state = found.hard_state;
     pending.write.hard_state->amnesiac = true;
     pending.write.truncate_from = raft::Index(above->first);
   } else if (above.has_value()) {
-    // Lost entries are replaced by empty ones, and later entries are kept.
-    for (raft::Index at(above->first); at <= found.last.index; at = at + 1) {
-      const raft::EntryId id = {.index = at, .term = *found.terms.TermAt(at)};
-      if (found.missing.Contains(at.value())) {
-        pending.write.entries.push_back(
-            {.id = id, .time = {}, .type = raft::EntryType::kNormal, .payload = {}});
-        continue;
+    const base::Bytes stand_in = StandInOf(machines_, found.snapshot);
+    const raft::LogTime time = stand_in.empty() ? raft::LogTime() : kStandInTime;
+    for (auto run = above; run.has_value(); run = found.missing.NextRun(run->last + 1)) {
+      for (raft::Index at(run->first); at.value() <= run->last; at = at + 1) {
+        stand_ins.push_back({.id = {.index = at, .term = *found.terms.TermAt(at)},
+                             .time = time,
+                             .type = raft::EntryType::kNormal,
+                             .payload = stand_in});
       }
-      WARREN_ASSIGN_OR_RETURN(std::vector<raft::Entry> kept,
-                              ports_->log().Read(id_, at, at, SIZE_MAX));
-      pending.write.entries.push_back(std::move(kept.front()));
     }
   }
   StopFetching();
   if (pending.write.hard_state.has_value()) writes_.Push(pending);
-  for (std::vector<raft::Entry>& piece : CutToSize(std::move(pending.write.entries))) {
+  // As bodies, because new entries would truncate the later ones, which a crash could then lose.
+  for (std::vector<raft::Entry>& piece : CutToSize(std::move(stand_ins))) {
     PendingWrite replaced;
     replaced.write.group = id_;
-    replaced.write.entries = std::move(piece);
+    replaced.write.bodies = std::move(piece);
     writes_.Push(std::move(replaced));
   }
   WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
@@ -355,6 +355,7 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
     if (found.ok() && !writes_.IsStuck()) ReplaceLostEntries(found->missing, found->terms);
     entries = absl::UnavailableError(entries.status().message());
   }
+  if (absl::IsDataLoss(entries.status()) && IsRunning() && Members().size() == 1) GiveUpDamaged();
   switch (tag.purpose) {
     case ReadTag::Purpose::kCatchUp:
       return OnLoaded(tag.number, entries);
@@ -363,6 +364,18 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
     case ReadTag::Purpose::kFetch:
       return OnServed(tag.number, std::move(entries));
   }
+}
+
+// For the only member of a group whose machine expects losses. Otherwise its reader would wait for
+// ever.
+void Group::GiveUpDamaged() {
+  auto found = ports_->log().Describe(id_);
+  if (!found.ok() || writes_.IsStuck() || StandInOf(machines_, found->snapshot).empty()) return;
+  // A restart would apply the entries above the snapshot again. The reader repeats its read.
+  const uint64_t above = found->base.id.index.value() + 1;
+  if (found->missing.EraseRange(above, base::IntervalSet::kPositionMax) > 0) snapshots_.Want();
+  found->missing.IntersectWith(found->live);
+  ReplaceLostEntries(found->missing, found->terms);
 }
 
 // Damage is detected only when entries are read. Requests the lost entries from other members;
