@@ -6,7 +6,8 @@ warren_library(
     supervisor/link_lease.cc supervisor/link_run.cc supervisor/link_runner.cc supervisor/link_set.cc near_limit.cc supervisor/placement.cc return_watch.cc source_consumer.cc
     stream_position.cc transfer.cc
   DEPS
-    warren::amqp_client warren::amqp091 warren::links_amqp10 warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
+    warren::amqp_client warren::amqp091 warren::links_amqp10 warren::broker warren::parameters warren::stream
+    warren::base warren::base_logging absl::function_ref
     absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
 
 warren_library(

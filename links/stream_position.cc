@@ -1,19 +1,20 @@
 #include "links/stream_position.h"
 
-#include "absl/strings/str_cat.h"
+#include <algorithm>
+#include <variant>
+
+#include "formats/stream/offset_spec.h"
 
 namespace warren::links {
 
 void StreamPosition::Begin(const std::string& stream, const amqp::Value* offset) {
   if (!unsettled_.empty()) next_ = unsettled_.begin()->second;
   unsettled_.clear();
-  const std::string definition =
-      absl::StrCat(stream, "\n", offset == nullptr ? "" : offset->ToText());
-  if (definition == definition_) return;
+  const amqp::Value start = offset == nullptr ? amqp::Value("next") : *offset;
+  if (stream == stream_ && start == start_) return;
   *this = {};
-  definition_ = definition;
-  begins_at_end_ =
-      offset == nullptr || *offset == amqp::Value("next") || *offset == amqp::Value("last");
+  stream_ = stream;
+  start_ = start;
 }
 
 std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
@@ -21,9 +22,13 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
   if (next_) return amqp::Value(*next_);
   if (since_) {
     const int64_t seconds = absl::ToUnixSeconds(*since_ - kClockDifferenceMax);
-    return amqp::Value(amqp::Timestamp{static_cast<uint64_t>(seconds)});
+    return amqp::Value(amqp::Timestamp{static_cast<uint64_t>(std::max<int64_t>(seconds, 0))});
   }
-  if (begins_at_end_) since_ = now;
+  if (may_be_new_ && start_.AsInteger()) return amqp::Value("first");
+  const auto spec = stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)});
+  if (!spec || start_.AsString() == nullptr || start_ == amqp::Value("first")) return std::nullopt;
+  const auto* const age = std::get_if<stream::Timestamp>(&*spec);
+  since_ = age == nullptr ? now : absl::FromUnixMillis(age->ms);
   return std::nullopt;
 }
 
@@ -33,6 +38,7 @@ void StreamPosition::OnDelivered(uint64_t tag, int64_t offset) {
 }
 
 void StreamPosition::ForgetOffsets() {
+  may_be_new_ = may_be_new_ || next_.has_value();
   next_.reset();
   unsettled_.clear();
 }

@@ -27,12 +27,13 @@ class StreamPosition {
   // messages are repeated.
   void ForgetOffsets();
 
-  bool empty() const { return !next_ && !since_; }
+  bool empty() const { return !next_ && !since_ && !may_be_new_; }
 
  private:
-  std::string definition_;
-  bool begins_at_end_ = false;       // So its start is another one for each consumer.
-  std::optional<absl::Time> since_;  // Of the first consumer, if it began at the end.
+  std::string stream_;
+  amqp::Value start_;
+  std::optional<absl::Time> since_;  // Where the first consumer began, if `start_` depends on time.
+  bool may_be_new_ = false;          // The stream, after ForgetOffsets().
   std::optional<int64_t> next_;
   std::map<uint64_t, int64_t> unsettled_;  // Offsets by delivery tag.
 };

@@ -37,6 +37,23 @@ TEST(StreamPositionTest, WithoutAnOffsetALinkContinuesAtTheTimeOfItsStart) {
   EXPECT_EQ(position.OnConsume(kFirstConsume + absl::Hours(2)), amqp::Value(amqp::Timestamp{995}));
 }
 
+TEST(StreamPositionTest, AnAgeCountsFromTheFirstConsumer) {
+  const amqp::Value age("100s");
+  StreamPosition position;
+  position.Begin("log", &age);
+  EXPECT_EQ(position.OnConsume(kFirstConsume), std::nullopt);
+  EXPECT_EQ(position.OnConsume(kFirstConsume + absl::Hours(1)), amqp::Value(amqp::Timestamp{895}));
+}
+
+TEST(StreamPositionTest, ANumberDoesNotApplyToTheSuccessorOfAStream) {
+  const amqp::Value number(int64_t{40});
+  StreamPosition position;
+  position.Begin("log", &number);
+  position.OnDelivered(1, 40);
+  position.ForgetOffsets();
+  EXPECT_EQ(position.OnConsume(kFirstConsume), amqp::Value("first"));
+}
+
 TEST(StreamPositionTest, AnotherStreamHasNoPosition) {
   StreamPosition position;
   position.Begin("log", nullptr);

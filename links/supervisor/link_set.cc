@@ -1,10 +1,12 @@
 #include "links/supervisor/link_set.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/uri.h"
 #include "broker/routing/stable_hash.h"
 
 namespace warren::links {
@@ -15,6 +17,24 @@ namespace {
 bool MayInherit(const LinkSpec& next, const Endpoint& old_source) {
   if (!next.destination.moves_to.empty() && next.source.user.empty()) return true;
   return next.source.uris.hash() == old_source.uris.hash() && next.source.vhost == old_source.vhost;
+}
+
+// Returns whether a URI of each one has the same host, port and virtual host.
+bool ShareAServer(const Endpoint& a, const Endpoint& b) {
+  const auto servers_of = [](const Endpoint& endpoint) {
+    std::set<std::string> servers;
+    for (size_t i = 0; i < endpoint.uris.size(); ++i) {
+      const auto uri = amqp::ParseUri(endpoint.uris[i].Reveal());
+      if (!uri.ok()) continue;
+      const auto hostname = uri->parameters.find("hostname");  // Has the vhost in AMQP 1.0.
+      servers.insert(absl::StrCat(uri->host, "\n", uri->PortOrDefault(), "\n",
+                                  uri->vhost.value_or(endpoint.vhost), "\n",
+                                  hostname == uri->parameters.end() ? "" : hostname->second));
+    }
+    return servers;
+  };
+  const std::set<std::string> of_a = servers_of(a);
+  return std::ranges::any_of(servers_of(b), [&](const auto& each) { return of_a.contains(each); });
 }
 
 const LinkSpec* FindSpec(const std::vector<LinkSpec>& sorted, const LinkId& link) {
@@ -221,10 +241,16 @@ void LinkSet::Keep(LinkId link, Legacy legacy) {
   if (has_only_copies && Find(link) == nullptr) link.worker = 0;  // It may have fewer workers now.
   const LinkSpec* const next = Find(link);
   if (next == nullptr || !MayInherit(*next, legacy.source)) {
-    return memory.near_limit.Discard(
+    memory.near_limit.Discard(
         platform_.log.With(
             {{"component", link.component}, {"vhost", link.vhost}, {"link", link.name}}),
         is_stopped_ ? "the node stops" : "the link was deleted, or has another source");
+    if (next == nullptr || memory.stream_position.empty()) return;
+    // An offset reveals no message, so it may outlast a change of the credentials.
+    StreamPosition position = std::move(memory.stream_position);
+    if (!ShareAServer(next->source, legacy.source)) position.ForgetOffsets();
+    legacy = {.source = next->source, .memory = {}};
+    memory.stream_position = std::move(position);
   }
   if (const auto earlier = legacies_.find(link); earlier != legacies_.end()) {
     earlier->second.memory.near_limit.Append(std::move(memory.near_limit));

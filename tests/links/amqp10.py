@@ -172,6 +172,7 @@ class RabbitMqTest(Amqp10Test):
             self.shovel(rabbit.uri, "amqp://", **each, src_consumer_args={"x-stream-offset": "first"})
             self.assertEqual(self.bodies(self.home, "out"), numbers(50))
             self.home.ctl("restart_shovel", "s")
+            self.shovel(rabbit.uri + "?heartbeat=20", "amqp://", **each, src_consumer_args={"x-stream-offset": "first"})
             self.publish(rabbit, f"log{number}", [b"later", LAST])
             self.assertEqual(self.bodies(self.home, "out"), [b"later"])
             rabbit.client().ask("queue.delete", {"queue": f"log{number}"})
