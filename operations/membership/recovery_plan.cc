@@ -253,10 +253,11 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
     }
     for (const auto& [node, replica] : group.replicas) {
       if (replica.given_up == 0) continue;
-      absl::StrAppend(row.mutable_result(), "; after damage, ", member_list.NameOf(node),
-                      " has lost ", replica.given_up,
-                      " entries of its log with their messages; recently acknowledged messages may "
-                      "be delivered again");
+      absl::StrAppend(
+          row.mutable_result(), "; after damage, ", member_list.NameOf(node), " has lost ",
+          replica.given_up,
+          " entries of its log with their messages; recently acknowledged or refused messages may "
+          "be delivered again");
     }
     rows.push_back(std::move(row));
   }

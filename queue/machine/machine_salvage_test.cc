@@ -82,7 +82,10 @@ TEST_F(MachineSalvageTest, OnlyNewMessagesPushSalvagedOnesOut) {
   config.max_length = 2;
   Apply(Configure{config});
   Lose();
-  for (uint64_t number = 1; number <= 5; ++number) PublishOne(At(number));
+  for (uint64_t number = 1; number <= 4; ++number) PublishOne(At(number));
+  NewMessage delayed;
+  delayed.delay = 1;
+  Apply(Publish{At(5), {delayed}});
   EndSalvage();
   Attach(kClient);
   PublishOne(At(1));

@@ -57,6 +57,7 @@ void QueueState::Salvage(const Command& command) {
 // The lost entry may have been a Configure, which the host then repeats. Nothing expires until
 // then.
 void QueueState::EndSalvage() {
+  while (delayed_.NextDue().value_or(now_ + 1) <= now_) MakeDelayedAvailable();
   MarkAsDelivered(ready_, &tries_);
   salvaged_ = messages_.next() - 1;
   if (!messages_.NextExpiry()) return;

@@ -362,6 +362,20 @@ class DamagedSurvivor(WithRecovery):
         self.assertNotIn(b"order 020", bodies)
         self.assertEqual(bodies[-350:], [b"order %03d" % number for number in range(50, 400)])
 
+    def test_the_only_replica_gets_mirrors_despite_its_damage(self):
+        client = self.a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        client.publish_confirmed("q", [b"order %03d" % number + bytes(90_000) for number in range(400)])
+        self.a.stop()
+        self.damage(self.a, b"order 020")
+        self.start(self.a)
+        self.a.ctl("set_policy", "mirrored", "^q$", '{"ha-mode": "all"}')
+        await_that(lambda: [row["Membership"] for row in self.a.rows("quorum_status", "q")] == ["voter"] * 3, "it has mirrors")
+        self.a.kill()
+        await_that(lambda: messages(self.b).get("q"), "a mirror leads")
+        bodies = [frame.body[:9] for frame in self.b.client().take_all("q")]
+        self.assertEqual(bodies[-350:], [b"order %03d" % number for number in range(50, 400)])
+
     @staticmethod
     def damage(node, text):
         for file in pathlib.Path(node.data).rglob("*"):

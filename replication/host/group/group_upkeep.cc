@@ -7,6 +7,7 @@
 
 #include "base/status_macros.h"
 #include "replication/host/group/group.h"
+#include "replication/host/group_spec.h"
 
 namespace warren::replication {
 namespace {
@@ -18,9 +19,20 @@ constexpr uint64_t kPlantedReadBatch = 8;
 // the repair may wait for a member that is down.
 constexpr size_t kReadsAfterRepairMax = 256;
 
-// A replica without a snapshot has received its state from a leader, so it is not the only member.
-bool IsOnlyMember(const log::RecoveredGroup& found) {
-  return found.snapshot != nullptr && found.snapshot->membership.AllMembers().size() <= 1;
+// Learners get their entries from the voters, so they cannot repair the only one.
+bool GivesUpAlone(const MachineKinds& kinds, GroupKind kind, const raft::Membership& members,
+                  NodeId self) {
+  const auto found = kinds.find(kind);
+  return found != kinds.end() && !found->second.stand_in.empty() &&
+         members.AllVoters() == raft::NodeSet{self};
+}
+
+// A replica without a snapshot has received its state from a leader, so it is not alone.
+bool IsAlone(const MachineKinds& kinds, const log::RecoveredGroup& found, NodeId self) {
+  if (found.snapshot == nullptr) return false;
+  const raft::Membership& members = found.snapshot->membership;
+  return members.AllMembers().size() <= 1 ||
+         GivesUpAlone(kinds, KindOfState(found.snapshot->state), members, self);
 }
 
 }  // namespace
@@ -205,7 +217,9 @@ void Group::MaybeAcceptLoss() {
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
   const bool all_uncommitted = *lost.First() > found->base.id.index.value();
-  if (!IsOnlyMember(*found) && !all_uncommitted && !repair_.fetcher()->applied_by_others()) return;
+  if (!IsAlone(machines_, *found, self()) && !all_uncommitted &&
+      !repair_.fetcher()->applied_by_others())
+    return;
   if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
 }
 
@@ -218,7 +232,7 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   const auto above = found.missing.NextRun(found.base.id.index.value() + 1);
   const std::optional<raft::Index> applied = repair_.fetcher()->applied_by_others();
   const bool keeps_later =
-      IsOnlyMember(found) || (applied && above && above->first > applied->value());
+      IsAlone(machines_, found, self()) || (applied && above && above->first > applied->value());
   base::IntervalSet needed = repair_.fetcher()->Unobtainable();
   needed.IntersectWith(found.missing);
   if (applied) repair_.given_up() += needed.size();
@@ -355,7 +369,9 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
     if (found.ok() && !writes_.IsStuck()) ReplaceLostEntries(found->missing, found->terms);
     entries = absl::UnavailableError(entries.status().message());
   }
-  if (absl::IsDataLoss(entries.status()) && IsRunning() && Members().size() == 1) GiveUpDamaged();
+  if (absl::IsDataLoss(entries.status()) && IsRunning() &&
+      GivesUpAlone(machines_, kind_, core_->membership(), self()))
+    GiveUpDamaged();
   switch (tag.purpose) {
     case ReadTag::Purpose::kCatchUp:
       return OnLoaded(tag.number, entries);
@@ -366,11 +382,10 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
   }
 }
 
-// For the only member of a group whose machine expects losses. Otherwise its reader would wait for
-// ever.
+// Otherwise readers and learners would wait for ever.
 void Group::GiveUpDamaged() {
   auto found = ports_->log().Describe(id_);
-  if (!found.ok() || writes_.IsStuck() || StandInOf(machines_, found->snapshot).empty()) return;
+  if (!found.ok() || writes_.IsStuck()) return;
   // A restart would apply the entries above the snapshot again. The reader repeats its read.
   const uint64_t above = found->base.id.index.value() + 1;
   if (found->missing.EraseRange(above, base::IntervalSet::kPositionMax) > 0) snapshots_.Want();
@@ -389,7 +404,9 @@ bool Group::Repairs(uint64_t number, const absl::Status& status) {
 }
 
 bool Group::StartRepair(const absl::Status& status) {
-  if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1) return false;
+  if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1 ||
+      GivesUpAlone(machines_, kind_, core_->membership(), self()))
+    return false;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok() || found->missing.empty()) return false;
   if (repair_.fetcher() == nullptr) {
