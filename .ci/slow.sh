@@ -75,15 +75,16 @@ slow_rabbitmq-answers() {
 slow_planted() {
   local simulator
   prepare ./dev build || return
-  for simulator in cluster links streams formation partitions cuts standby; do
+  for simulator in broker cluster links streams formation partitions cuts standby; do
     stage "planted bugs, $simulator" brief ./dev sim "$simulator" --planted
   done
+  stage "planted bugs, log" brief ./dev crash --planted
 }
 
 slow_simulations() {
   prepare ./dev build || return
   simulations_by_time 3
-  simulations_by_seeds 3
+  simulations_by_seeds 12
 }
 
 slow_cases() {

@@ -51,8 +51,8 @@ expect "each change is formatted, built and tested" "$status $calls" $'0 dev set
 expect "the checks of each change are not recorded" "$passed" ''
 FAILS='dev test*' check
 expect "later stages run after a failure" "$status $calls" '1 *dev test*dev chaos run everything*'
-FAILS='dev sim broker --planted' check
-expect "a stage in the background fails the run" "$status $out" '1 *ci: FAILED: planted bugs, brokers'
+FAILS='dev sim queue --planted' check
+expect "a stage in the background fails the run" "$status $out" '1 *ci: FAILED: planted bugs, queue machine'
 FAILS='dev build' check
 expect "nothing runs after a failed build" "$status $calls" '1 *dev build'
 
