@@ -9,6 +9,7 @@
 
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
+#include "base/text/percent_encoding.h"
 #include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/link_control.h"
@@ -60,10 +61,9 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
   }
   if (!is_warren_ && KeepsStreamPositions())
     options_.consumer.arguments.Set(broker::kLinkArgument, run->identity());
-  if (RemembersPosition()) {
-    run->memory().stream_position.Begin(options_.consumer.queue,
-                                        options_.consumer.arguments.Find(kStreamOffset));
-  }
+  if (options_.reads_by_offset ||
+      (KeepsStreamPositions() && !run->memory().stream_position.empty()))
+    BeginPosition();
   Attach(std::move(channel));
 }
 
@@ -277,10 +277,7 @@ void SourceConsumer::Consume() {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
-  if (RemembersPosition()) {
-    if (const auto offset = run_->memory().stream_position.OnConsume(run_->WallNow()))
-      consumer.arguments.Set(kStreamOffset, *offset);
-  }
+  if (options_.reads_by_offset) AddPosition(&consumer.arguments);
   run_->RequestPositions(&consumer);
   gets_sections_ =
       gets_sections_ ||
@@ -354,7 +351,7 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   has_seen_few_returns_ = has_seen_few_returns_ || !sees_many_returns_;
   if (CountsReturns() && returns + 2 >= options_.delivery_limit)
     run_->memory().near_limit.Add(message, RiskOf(returns));
-  if (RemembersPosition() || (is_probing_ && !KeepsStreamPositions())) NoteOffset(message);
+  if (options_.reads_by_offset || is_probing_ || taken_ == 1) NoteOffset(message);
   events_.delivered(message);
 }
 
@@ -362,10 +359,31 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
 void SourceConsumer::NoteOffset(const client::DeliveryView& message) {
   const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
   if (!offset || *offset < 0 || *offset == INT64_MAX) return;
-  if (RemembersPosition()) {
+  // If the queue only has a message from a stream, Warren ignores the position.
+  if (!options_.reads_by_offset && KeepsStreamPositions()) BeginPosition();
+  if (options_.reads_by_offset) {
     run_->memory().stream_position.OnDelivered(message.tag.value(), *offset);
-  } else {
+  } else if (is_probing_) {
     options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+  }
+}
+
+void SourceConsumer::BeginPosition() {
+  constexpr std::string_view kAddressPrefix = "/queues/";  // Of the same stream in AMQP 1.0.
+  std::string stream = options_.consumer.queue;
+  if (stream.starts_with(kAddressPrefix))
+    stream = base::DecodePercent(stream.substr(kAddressPrefix.size())).value_or(stream);
+  options_.reads_by_offset = true;
+  run_->memory().stream_position.Begin(stream, options_.consumer.arguments.Find(kStreamOffset));
+}
+
+void SourceConsumer::AddPosition(amqp::Table* arguments) {
+  StreamPosition& position = run_->memory().stream_position;
+  const std::optional<amqp::Value> offset = position.OnConsume(run_->WallNow());
+  if (offset && !KeepsStreamPositions()) {
+    arguments->Set(kStreamOffset, *offset);
+  } else if (offset && position.has_other_uris()) {
+    arguments->Set(broker::kLinkStartArgument, *offset);
   }
 }
 

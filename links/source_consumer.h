@@ -138,7 +138,8 @@ class SourceConsumer {
     return CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
   }
   NearLimit::Risk RiskOf(int64_t returns) const;
-  bool RemembersPosition() const { return options_.reads_by_offset && !KeepsStreamPositions(); }
+  void BeginPosition();
+  void AddPosition(amqp::Table* arguments);
   bool MayCancel() const;
   bool MustProbe() const;
   uint16_t WantedPrefetch() const { return MustProbe() ? 1 : options_.prefetch; }

@@ -35,6 +35,14 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
 void StreamPosition::OnDelivered(uint64_t tag, int64_t offset) {
   unsettled_.emplace_hint(unsettled_.end(), tag, offset);
   next_ = offset + 1;
+  has_other_uris_ = false;
+}
+
+void StreamPosition::OnOtherUris(bool have_same_server) {
+  has_other_uris_ = true;
+  if (have_same_server) return;
+  next_.reset();
+  unsettled_.clear();
 }
 
 void StreamPosition::ForgetOffsets() {

@@ -1,4 +1,4 @@
-// StreamPosition: where a link continues in a stream whose broker does not store that for it.
+// StreamPosition: where a link continues in a stream whose broker has no position for it.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,11 @@ class StreamPosition {
   // messages are repeated.
   void ForgetOffsets();
 
+  // The link has other URIs for its source. At other servers, its offsets may mean nothing.
+  void OnOtherUris(bool have_same_server);
+
+  // Warren stores positions for each user, so it may lack one until the next delivery.
+  bool has_other_uris() const { return has_other_uris_; }
   bool empty() const { return !next_ && !since_ && !may_be_new_; }
 
  private:
@@ -34,6 +39,7 @@ class StreamPosition {
   amqp::Value start_;
   std::optional<absl::Time> since_;  // Where the first consumer began, if `start_` depends on time.
   bool may_be_new_ = false;          // The stream, after ForgetOffsets().
+  bool has_other_uris_ = false;
   std::optional<int64_t> next_;
   std::map<uint64_t, int64_t> unsettled_;  // Offsets by delivery tag.
 };

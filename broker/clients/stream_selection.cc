@@ -59,6 +59,10 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
       return absl::StrCat(std::string(kLinkPositionPrefix), absl::Hex(id));
     };
     selection.resume_as = name_of(options->link->id.value());
+    if (const amqp::Value* const instead = arguments.Find(kLinkStartArgument)) {
+      selection.start =
+          stream::OffsetSpecOf(instead, {absl::ToUnixMillis(platform.wall_now())}).value_or(*start);
+    }
     const amqp::Value* const family = arguments.Find(kLinkFamilyArgument);
     if (family != nullptr && family->AsString() != nullptr)
       selection.else_resume_as = name_of(cluster::Fingerprint(user, *family->AsString()));

@@ -11,8 +11,8 @@ namespace warren::broker {
 // requests refusal reports, and enables kOnlyQueuesHeader.
 inline constexpr std::string_view kLinksCapability = "warren_links";
 
-// A property of `open` in AMQP 1.0: a link that reads a stream can have kLinkArgument and
-// kLinkFamilyArgument as properties, and then continues at its position.
+// A property of `open` in AMQP 1.0: a link that reads a stream can have kLinkArgument,
+// kLinkFamilyArgument and kLinkStartArgument as properties, and then continues at its position.
 inline constexpr std::string_view kStreamPositionsCapability = "warren_stream_positions";
 
 // Consumer argument: a string that identifies one link across connections and nodes.
@@ -25,6 +25,10 @@ inline constexpr std::string_view kLinkArgument = "x-warren-link";
 // Consumer argument: a string that links share if any of them can continue the work of another. In
 // a stream, a link continues at the position that these links have stored last, or else at its own.
 inline constexpr std::string_view kLinkFamilyArgument = "x-warren-link-family";
+
+// Consumer argument, like x-stream-offset: where a link begins if the stream has no position for
+// it. Unlike x-stream-offset, it is no part of the position's name.
+inline constexpr std::string_view kLinkStartArgument = "x-warren-link-start";
 
 // Consumer argument, true: the consumer receives no messages. With kLinkArgument, it makes the
 // messages of the link's earlier consumers ready, so that the link can count them.

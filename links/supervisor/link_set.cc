@@ -248,7 +248,7 @@ void LinkSet::Keep(LinkId link, Legacy legacy) {
     if (next == nullptr || memory.stream_position.empty()) return;
     // An offset reveals no message, so it may outlast a change of the credentials.
     StreamPosition position = std::move(memory.stream_position);
-    if (!ShareAServer(next->source, legacy.source)) position.ForgetOffsets();
+    position.OnOtherUris(ShareAServer(next->source, legacy.source));
     legacy = {.source = next->source, .memory = {}};
     memory.stream_position = std::move(position);
   }

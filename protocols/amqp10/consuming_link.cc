@@ -68,7 +68,7 @@ void ConsumingLink::Consume(const std::string& queue) {
         value != nullptr && !is_for_stream)
       set.arguments.Set(argument, *value);
   }
-  for (const std::string_view name : {kLinkArgument, kLinkFamilyArgument}) {
+  for (const std::string_view name : {kLinkArgument, kLinkFamilyArgument, kLinkStartArgument}) {
     if (const amqp::Value* const value = properties.Find(name); value != nullptr && is_for_stream)
       set.arguments.Set(name, *value);
   }

@@ -132,6 +132,22 @@ class PairTest(Amqp10Test):
         self.assertEqual(self.bodies(self.far, "out"), numbers(3))
         self.assertNotIn("warning", self.home.api("GET", "/shovels")[1][0])
 
+    def test_a_shovel_continues_in_a_stream_with_another_user(self):
+        self.far.ctl("add_user", "ann", "secret")
+        self.far.ctl("set_permissions", "ann", ".*", ".*", ".*")
+        for name, keys in (("a", {"src_queue": "a"}), ("b", FROM | {"src_address": "/queues/b"})):
+            self.queue(self.far.default_client, name, queue_type="stream")
+            self.shovel(self.far.uri, self.far.uri, name, **keys)
+            await_that(lambda: "warren-link" in self.far.ctl("list_stream_tracking", name), "the shovel reads")
+            self.publish(self.far, name, [LAST])
+            self.assertEqual(self.bodies(self.far, "out"), [])
+            await_that(lambda: re.search(r"warren-link-\w+\s+1\b", self.far.ctl("list_stream_tracking", name)), "it is acknowledged")
+            self.shovel(f"amqp://ann:wrong@127.0.0.1:{self.far.port}", self.far.uri, name, **keys)
+            self.await_status(name, state="terminated")
+            self.publish(self.far, name, [*numbers(3), LAST])
+            self.shovel(f"amqp://ann:secret@127.0.0.1:{self.far.port}", self.far.uri, name, **keys)
+            self.assertEqual(self.bodies(self.far, "out"), numbers(3))
+
     def test_a_message_that_is_too_large_is_set_aside(self):
         small = one_node(self.enterContext, "small", {"max_message_size": "1000"})
         self.queue(self.home.default_client, "refused")
