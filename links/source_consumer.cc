@@ -382,8 +382,8 @@ void SourceConsumer::AddPosition(amqp::Table* arguments) {
   const std::optional<amqp::Value> offset = position.OnConsume(run_->WallNow());
   if (offset && !KeepsStreamPositions()) {
     arguments->Set(kStreamOffset, *offset);
-  } else if (offset && position.has_other_uris()) {
-    arguments->Set(broker::kLinkStartArgument, *offset);
+  } else if (position.handed_over() && KeepsStreamPositions()) {
+    arguments->Set(broker::kLinkStartArgument, *position.handed_over());
   }
 }
 

@@ -17,7 +17,11 @@ void StreamPosition::Begin(const std::string& stream, const amqp::Value* offset)
   start_ = start;
 }
 
-std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
+bool StreamPosition::DependsOnTime() const {
+  return start_.AsString() != nullptr && start_ != amqp::Value("first");
+}
+
+std::optional<amqp::Value> StreamPosition::FindResumption() const {
   constexpr absl::Duration kClockDifferenceMax = absl::Seconds(5);
   if (next_) return amqp::Value(*next_);
   if (since_) {
@@ -25,8 +29,13 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
     return amqp::Value(amqp::Timestamp{static_cast<uint64_t>(std::max<int64_t>(seconds, 0))});
   }
   if (may_be_new_ && start_.AsInteger()) return amqp::Value("first");
+  return std::nullopt;
+}
+
+std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
+  if (std::optional<amqp::Value> resumption = FindResumption()) return resumption;
   const auto spec = stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)});
-  if (!spec || start_.AsString() == nullptr || start_ == amqp::Value("first")) return std::nullopt;
+  if (!spec || !DependsOnTime()) return std::nullopt;
   const auto* const age = std::get_if<stream::Timestamp>(&*spec);
   since_ = age == nullptr ? now : absl::FromUnixMillis(age->ms);
   return std::nullopt;
@@ -35,20 +44,27 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
 void StreamPosition::OnDelivered(uint64_t tag, int64_t offset) {
   unsettled_.emplace_hint(unsettled_.end(), tag, offset);
   next_ = offset + 1;
-  has_other_uris_ = false;
+  handed_over_.reset();
 }
 
-void StreamPosition::OnOtherUris(bool have_same_server) {
-  has_other_uris_ = true;
-  if (have_same_server) return;
-  next_.reset();
+// Other addresses may lead to the same stream. If they do not, Warren begins at its end at the
+// latest, so an offset skips no more than a start at the end.
+void StreamPosition::OnOtherLogin(bool has_same_server) {
+  if (!unsettled_.empty()) next_ = unsettled_.begin()->second;
   unsettled_.clear();
+  if (!has_same_server && !DependsOnTime()) {
+    handed_over_.reset();
+  } else if (next_ || !handed_over_) {
+    handed_over_ = FindResumption();
+  }
+  if (!has_same_server) next_.reset();
 }
 
 void StreamPosition::ForgetOffsets() {
   may_be_new_ = may_be_new_ || next_.has_value();
   next_.reset();
   unsettled_.clear();
+  handed_over_.reset();
 }
 
 }  // namespace warren::links

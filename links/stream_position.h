@@ -27,19 +27,23 @@ class StreamPosition {
   // messages are repeated.
   void ForgetOffsets();
 
-  // The link has other URIs for its source. At other servers, its offsets may mean nothing.
-  void OnOtherUris(bool have_same_server);
+  // The link has another user or other URIs. At another server, its offsets may mean nothing.
+  void OnOtherLogin(bool has_same_server);
 
-  // Warren stores positions for each user, so it may lack one until the next delivery.
-  bool has_other_uris() const { return has_other_uris_; }
-  bool empty() const { return !next_ && !since_ && !may_be_new_; }
+  // Warren stores positions for each user, so it may lack one after OnOtherLogin(). Returns where
+  // the link should then begin; nullopt after the next delivery.
+  const std::optional<amqp::Value>& handed_over() const { return handed_over_; }
+  bool empty() const { return !next_ && !since_ && !may_be_new_ && !handed_over_; }
 
  private:
+  bool DependsOnTime() const;  // `start_` does.
+  std::optional<amqp::Value> FindResumption() const;
+
   std::string stream_;
   amqp::Value start_;
   std::optional<absl::Time> since_;  // Where the first consumer began, if `start_` depends on time.
   bool may_be_new_ = false;          // The stream, after ForgetOffsets().
-  bool has_other_uris_ = false;
+  std::optional<amqp::Value> handed_over_;
   std::optional<int64_t> next_;
   std::map<uint64_t, int64_t> unsettled_;  // Offsets by delivery tag.
 };

@@ -54,6 +54,18 @@ TEST(StreamPositionTest, ANumberDoesNotApplyToTheSuccessorOfAStream) {
   EXPECT_EQ(position.OnConsume(kFirstConsume), amqp::Value("first"));
 }
 
+TEST(StreamPositionTest, AnotherServerIsOfferedAnOffsetOnlyInsteadOfItsEnd) {
+  for (const amqp::Value& start : {amqp::Value("next"), amqp::Value("first")}) {
+    StreamPosition position;
+    position.Begin("log", &start);
+    position.OnDelivered(1, 40);
+    position.OnOtherLogin(/*has_same_server=*/false);
+    position.OnOtherLogin(/*has_same_server=*/true);
+    EXPECT_EQ(position.OnConsume(kFirstConsume), std::nullopt);
+    EXPECT_EQ(position.handed_over() == amqp::Value(int64_t{40}), start == amqp::Value("next"));
+  }
+}
+
 TEST(StreamPositionTest, AnotherStreamHasNoPosition) {
   StreamPosition position;
   position.Begin("log", nullptr);

@@ -26,10 +26,11 @@ bool ShareAServer(const Endpoint& a, const Endpoint& b) {
     for (size_t i = 0; i < endpoint.uris.size(); ++i) {
       const auto uri = amqp::ParseUri(endpoint.uris[i].Reveal());
       if (!uri.ok()) continue;
-      const auto hostname = uri->parameters.find("hostname");  // Has the vhost in AMQP 1.0.
-      servers.insert(absl::StrCat(uri->host, "\n", uri->PortOrDefault(), "\n",
-                                  uri->vhost.value_or(endpoint.vhost), "\n",
-                                  hostname == uri->parameters.end() ? "" : hostname->second));
+      std::string vhost = uri->vhost.value_or(endpoint.vhost);
+      const auto hostname = uri->parameters.find("hostname");  // Of AMQP 1.0.
+      if (hostname != uri->parameters.end())
+        vhost = hostname->second.substr(hostname->second.starts_with("vhost:") ? 6 : 0);
+      servers.insert(absl::StrCat(uri->host, "\n", uri->PortOrDefault(), "\n", vhost));
     }
     return servers;
   };
@@ -248,9 +249,11 @@ void LinkSet::Keep(LinkId link, Legacy legacy) {
     if (next == nullptr || memory.stream_position.empty()) return;
     // An offset reveals no message, so it may outlast a change of the credentials.
     StreamPosition position = std::move(memory.stream_position);
-    position.OnOtherUris(ShareAServer(next->source, legacy.source));
+    position.OnOtherLogin(ShareAServer(next->source, legacy.source));
     legacy = {.source = next->source, .memory = {}};
     memory.stream_position = std::move(position);
+  } else if (next->source.user != legacy.source.user) {
+    memory.stream_position.OnOtherLogin(/*has_same_server=*/true);
   }
   if (const auto earlier = legacies_.find(link); earlier != legacies_.end()) {
     earlier->second.memory.near_limit.Append(std::move(memory.near_limit));

@@ -145,8 +145,25 @@ class PairTest(Amqp10Test):
             self.shovel(f"amqp://ann:wrong@127.0.0.1:{self.far.port}", self.far.uri, name, **keys)
             self.await_status(name, state="terminated")
             self.publish(self.far, name, [*numbers(3), LAST])
-            self.shovel(f"amqp://ann:secret@127.0.0.1:{self.far.port}", self.far.uri, name, **keys)
+            self.shovel(f"amqp://ann:secret@localhost:{self.far.port}", self.far.uri, name, **keys)
             self.assertEqual(self.bodies(self.far, "out"), numbers(3))
+
+    def test_a_local_shovel_continues_in_a_stream_when_another_user_edits_it(self):
+        def define(destination):
+            return {"src-uri": "amqp://", "src-queue": "log", "dest-uri": destination, "dest-queue": "out", "reconnect-delay": 1}
+
+        self.queue(self.home.default_client, "log", queue_type="stream")
+        self.home.api("PUT", "/parameters/shovel/%2F/s", {"value": define(self.far.uri)})
+        await_that(lambda: "warren-link" in self.home.ctl("list_stream_tracking", "log"), "the shovel reads")
+        self.publish(self.home, "log", [LAST])
+        self.assertEqual(self.bodies(self.far, "out"), [])
+        await_that(lambda: re.search(r"warren-link-\w+\s+1\b", self.home.ctl("list_stream_tracking", "log")), "it is acknowledged")
+        self.home.ctl("pause_shovel", "s")
+        await_that(lambda: not self.home.rows("list_consumers", "queue_name"), "it has stopped")
+        self.publish(self.home, "log", [*numbers(3), LAST])
+        self.home.ctl("set_parameter", "shovel", "s", json.dumps(define(self.far.uri + "?heartbeat=20")))
+        self.home.attempt("resume_shovel", "s")
+        self.assertEqual(self.bodies(self.far, "out"), numbers(3))
 
     def test_a_message_that_is_too_large_is_set_aside(self):
         small = one_node(self.enterContext, "small", {"max_message_size": "1000"})
