@@ -1,5 +1,6 @@
 #include "protocols/amqp10/link.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,10 +18,15 @@ void Link::Begin(const base::Bytes& frame, const Attach& attach) {
   constexpr size_t kNameBytesMax = 4096;
   constexpr uint64_t kLinkBytes = 1024;
   constexpr uint64_t kCopiesOfFrame = 3;  // The name and the address are kept, also decoded.
+  // A parsed SQL filter has a node for each of its tokens, whose number is limited.
+  constexpr uint64_t kCopiesOfFilter = 64;
+  constexpr uint64_t kParsedFilterBytesMax = 32 << 10;
+  const uint64_t filter_bytes =
+      std::min(kCopiesOfFilter * attach.source.filters.data().size(), kParsedFilterBytesMax);
   session_.BeginRequest();
   request_ = std::make_unique<Request>(Request{frame, attach});
   DirectoryResult<QuotaCharge> memory =
-      session_.access().AdmitUse(kLinkBytes + kCopiesOfFrame * frame.size());
+      session_.access().AdmitUse(kLinkBytes + kCopiesOfFrame * frame.size() + filter_bytes);
   if (const Refusal refusal = RefusalOf(memory)) return Fail(Error::Of(*refusal));
   memory_ = std::get<QuotaCharge>(std::move(memory));
   if (attach.name.size() > kNameBytesMax)
