@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/text/text.h"
 #include "broker/publishing/message_router.h"
 #include "protocols/amqp10/address.h"
 #include "protocols/amqp10/consuming_link.h"
