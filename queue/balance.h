@@ -28,6 +28,7 @@ enum class Departure : uint8_t {
   kPurged,  // Also a delayed message that was cancelled.
   kDuplicate,
   kRefused,  // At its arrival, for a length limit or for its producer's sequence.
+  kDamaged,  // No replica has its content any more. From Machine::kDamageVersion on.
 };
 // Whether a dead message was dead-lettered (the first value), or why it was discarded (all others).
 enum class Fate : uint8_t {
@@ -44,7 +45,7 @@ inline constexpr auto kArrivalNames =
     std::to_array<std::string_view>({"initial", "published", "dead_letter"});
 inline constexpr auto kDepartureNames = std::to_array<std::string_view>(
     {"rejected", "expired", "maxlen", "delivery_limit", "acknowledged", "sent_without_ack",
-     "purged", "duplicate", "refused"});
+     "purged", "duplicate", "refused", "damaged"});
 inline constexpr auto kFateNames =
     std::to_array<std::string_view>({"dead_lettered", "no_dead_letter_exchange", "missing_exchange",
                                      "no_binding", "cycle", "target_refused"});
@@ -71,6 +72,9 @@ struct Balance {
   Tally<Arrival, kArrivalNames.size()> in;
   Tally<Departure, kDepartureNames.size()> out;
   Fates fates;
+  // From Machine::kDamageVersion on: entries of the log that no replica has any more.
+  uint64_t lost_entries = 0;
+  Time damaged_at;  // When the latest one was counted.
 
   uint64_t Deaths() const {
     return out[Departure::kRejected] + out[Departure::kExpired] + out[Departure::kMaxLength] +
@@ -81,11 +85,14 @@ struct Balance {
   // has ended.
   uint64_t UnknownFates() const { return Deaths() - fates.Sum(); }
 
-  // Calls visit(number) for all numbers, in the order of the stored formats.
+  bool HasDamage() const { return lost_entries > 0 || out[Departure::kDamaged] > 0; }
+
+  // Calls visit(number) for the numbers that all stored formats have, in their order.
   template <typename Self, typename Visit>
   static void ForEachNumber(Self& balance, Visit visit) {
     for (auto& number : balance.in.values) visit(number);
-    for (auto& number : balance.out.values) visit(number);
+    for (size_t i = 0; i < static_cast<size_t>(Departure::kDamaged); ++i)
+      visit(balance.out.values[i]);
     for (auto& number : balance.fates.values) visit(number);
   }
   friend bool operator==(const Balance&, const Balance&) = default;

@@ -177,6 +177,9 @@ enum class Verdict : uint8_t {
   kFailAtEnd,
   // Like kSettle, for a message whose client does not acknowledge. Requires protocol version 11.
   kSent,
+  // Like kSettle, for a message whose content is lost. With `auto_settle`, the consumer need not
+  // hold it: the balance is corrected. Requires protocol version 15.
+  kDamaged,
 };
 // The outcome of messages that a consumer holds. Keys that it does not hold are ignored: it may
 // have lost them in the meantime.
@@ -254,10 +257,16 @@ struct Upgrade {
   Era era = {};  // If set, this era begins, even if the version stays. Needs Machine::kErasVersion.
   friend bool operator==(const Upgrade&, const Upgrade&) = default;
 };
+// No replica has the contents of these entries any more. Only changes the balance, from
+// Machine::kDamageVersion on. Requires protocol version 15.
+struct CountLostEntries {
+  uint32_t entries = 0;
+  friend bool operator==(const CountLostEntries&, const CountLostEntries&) = default;
+};
 
-using Command =
-    std::variant<Publish, AttachSession, DetachSession, SuspectSession, TrustSession,
-                 AttachConsumer, CancelConsumer, GrantCredit, Get, Settle, ConfirmDeadLetters,
-                 ResendDeadLetters, Configure, Purge, CancelDelayed, Remove, Touch, Tick, Upgrade>;
+using Command = std::variant<Publish, AttachSession, DetachSession, SuspectSession, TrustSession,
+                             AttachConsumer, CancelConsumer, GrantCredit, Get, Settle,
+                             ConfirmDeadLetters, ResendDeadLetters, Configure, Purge, CancelDelayed,
+                             Remove, Touch, Tick, Upgrade, CountLostEntries>;
 
 }  // namespace warren::queue

@@ -94,6 +94,10 @@ void Fields(Io& io, For<Io, Upgrade>& command) {
   }
 }
 template <typename Io>
+void Fields(Io& io, For<Io, CountLostEntries>& command) {
+  io.Number32(command.entries);
+}
+template <typename Io>
 void Fields(Io&, For<Io, ResendDeadLetters>&) {}
 template <typename Io>
 void Fields(Io&, For<Io, Touch>&) {}
@@ -200,7 +204,7 @@ using Table = KindTable<
     Kind<CommandKind::kConfigure, Configure>, Kind<CommandKind::kPurge, Purge>,
     Kind<CommandKind::kCancelDelayed, CancelDelayed>, Kind<CommandKind::kRemove, Remove>,
     Kind<CommandKind::kTouch, Touch>, Kind<CommandKind::kTick, Tick>,
-    Kind<CommandKind::kUpgrade, Upgrade>>;
+    Kind<CommandKind::kUpgrade, Upgrade>, Kind<CommandKind::kCountLostEntries, CountLostEntries>>;
 
 void Write(Writer& out, const Command& command) {
   out.Byte(kCommandVersion);

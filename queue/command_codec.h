@@ -52,8 +52,9 @@ enum class CommandKind : uint8_t {
   kTouch = 17,
   kTick = 18,
   kUpgrade = 20,  // 19 belonged to a command that was never proposed.
+  kCountLostEntries = 21,
 };
-inline constexpr uint8_t kCommandKindMax = 20;
+inline constexpr uint8_t kCommandKindMax = 21;
 
 // ---- Limits -------------------------------------------------------------------------------------
 // In addition to kSlotsMax, kProducerIdBytesMax and kDeduplicationIdBytesMax.

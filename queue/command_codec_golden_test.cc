@@ -167,6 +167,7 @@ TEST(QueueCommandGoldenTest, TheQueueAsAWhole) {
   ExpectBytes(Tick(), "01 12");
   ExpectBytes(Upgrade{300}, "01 14 ac02");
   ExpectBytes(Upgrade{4, Era(300)}, "01 14 04 ac02");
+  ExpectBytes(CountLostEntries{300}, "01 15 ac02");
 }
 
 }  // namespace

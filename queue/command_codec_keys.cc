@@ -14,7 +14,7 @@ constexpr uint8_t kVerdictBits = 0x03;
 constexpr uint8_t kOtherConsumer = 0x04;
 constexpr uint8_t kHasNotBefore = 0x08;
 // Together with the verdict kReturn: the verdict is kUndelivered. With kFail and kHasCredit, it is
-// kFailAtEnd. With kSettle, it is kSent.
+// kFailAtEnd. With kSettle, it is kSent, and with kDeadLetter, kDamaged.
 constexpr uint8_t kIsUndelivered = 0x10;
 constexpr uint8_t kHasCredit = 0x20;  // Together with the verdict kReturn or kFail.
 // The annotations differ from those of the previous settlement.
@@ -24,7 +24,7 @@ constexpr uint8_t kSettlementBits = 0xbf;
 static_assert(static_cast<uint8_t>(Verdict::kDeadLetter) == kVerdictBits);
 
 // By verdict.
-constexpr std::array<uint8_t, 9> kBitsOfVerdicts = {0,
+constexpr std::array<uint8_t, 10> kBitsOfVerdicts = {0,
                                                     1,
                                                     2,
                                                     3,
@@ -32,10 +32,11 @@ constexpr std::array<uint8_t, 9> kBitsOfVerdicts = {0,
                                                     1 | kHasCredit,
                                                     2 | kHasCredit,
                                                     2 | kHasCredit | kIsUndelivered,
-                                                    0 | kIsUndelivered};
+                                                    0 | kIsUndelivered,
+3 | kIsUndelivered};
 
 uint8_t BitsOf(Verdict verdict) {
-  WARREN_CHECK(verdict <= Verdict::kSent);
+  WARREN_CHECK(verdict <= Verdict::kDamaged);
   return kBitsOfVerdicts[static_cast<size_t>(verdict)];
 }
 

@@ -122,6 +122,7 @@ std::string Say(const queue::Remove& command) {
 }
 std::string Say(const queue::Touch&) { return "Touch"; }
 std::string Say(const queue::Tick&) { return "Tick"; }
+std::string Say(const queue::CountLostEntries&) { return "CountLostEntries"; }
 std::string Say(const queue::Upgrade& command) {
   return fmt::format("Upgrade to {}, era {}", command.version, command.era.value());
 }

@@ -106,7 +106,8 @@ class Model {
   void Do(const queue::Remove& command);
   void Do(const queue::Touch& command);
   void Do(const queue::Tick&) {}
-  void Do(const queue::Upgrade&) {}  // Takes effect before the due work.
+  void Do(const queue::CountLostEntries&) {}  // Only the machine counts damage.
+  void Do(const queue::Upgrade&) {}           // Takes effect before the due work.
 
   struct Reception {
     queue::Refusal refusal = queue::Refusal::kNone;

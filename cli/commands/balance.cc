@@ -63,7 +63,7 @@ std::string QueueText(const QueueBalance& queue) {
 std::string LossesText(const Balance& balance) {
   constexpr int kShownMax = 20;
   std::string text;
-  if (!balance.lost().empty()) text += "\nLost with nodes or sites\n";
+  if (!balance.lost().empty()) text += "\nLost with disks, nodes or sites\n";
   for (const admin::v1::Loss& loss : balance.lost())
     absl::StrAppend(&text, "  ", LossText(loss), "\n");
   if (balance.recent().empty()) return text;

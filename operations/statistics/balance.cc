@@ -58,7 +58,7 @@ void PutQueueBalance(const reports::QueueBalance& reported, api::QueueBalance* r
   row->set_out(AddEntries(queue::kDepartureNames, balance.out, row->mutable_departures()));
   AddEntries(queue::kFateNames, balance.fates, row->mutable_fates());
   AddEntry("unknown", balance.UnknownFates(), row->mutable_fates());
-  row->set_discarded(balance.Discarded());
+  row->set_discarded(balance.Discarded() + balance.out[queue::Departure::kDamaged]);
   Entries* const states = row->mutable_states();
   uint64_t present = AddEntry("ready", reported.ready(), states);
   present += AddEntry("unacknowledged", reported.unacknowledged(), states);
@@ -91,6 +91,18 @@ api::QueueBalance RowOfQueue(const cluster::Queue& queue, const reports::QueueBa
   const auto missed = account.missed.find(queue.name);
   row.set_missed_by_consumers(missed == account.missed.end() ? 0 : missed->second);
   return row;
+}
+
+void AddDamage(const cluster::Queue& queue, const reports::QueueBalance* reported,
+               api::Balance* to) {
+  const queue::Balance balance =
+      reported == nullptr ? queue::Balance() : FromReport(reported->tallies());
+  if (!balance.HasDamage()) return;
+  const broker::Loss loss{
+      .time = absl::FromUnixMicros(static_cast<int64_t>(balance.damaged_at.value())),
+      .queue = queue.name,
+      .detail = "entries of the queue's log were damaged, and no replica had them"};
+  *to->add_lost() = ToLossRow(loss);
 }
 
 // All nodes have the same events; the first to notice one has the best time.
@@ -227,6 +239,8 @@ reports::Tallies ToReport(const queue::Balance& balance) {
   tallies.mutable_in()->Add(balance.in.values.begin(), balance.in.values.end());
   tallies.mutable_out()->Add(balance.out.values.begin(), balance.out.values.end());
   tallies.mutable_fates()->Add(balance.fates.values.begin(), balance.fates.values.end());
+  tallies.set_lost_entries(balance.lost_entries);
+  tallies.set_damaged_at_us(balance.damaged_at.value());
   return tallies;
 }
 
@@ -239,6 +253,8 @@ queue::Balance FromReport(const reports::Tallies& tallies) {
   copy(tallies.in(), &balance.in.values);
   copy(tallies.out(), &balance.out.values);
   copy(tallies.fates(), &balance.fates.values);
+  balance.lost_entries = tallies.lost_entries();
+  balance.damaged_at = queue::Time(tallies.damaged_at_us());
   return balance;
 }
 
@@ -301,6 +317,7 @@ absl::StatusOr<api::Balance> GetBalance(const Context& context,
     api::QueueBalance& row = *balance.add_queues();
     row = RowOfQueue(*queue, by_group[queue->group.value()], account);
     if (!row.has_in()) row.set_state(is_upgraded ? "unavailable" : "not_upgraded");
+    AddDamage(*queue, by_group[queue->group.value()], &balance);
   }
   // Those with kLost have no sum, because their numbers are unknown.
   for (size_t i = 0; !request.has_queue() && i < static_cast<size_t>(broker::LossReason::kLost);

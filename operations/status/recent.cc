@@ -264,6 +264,15 @@ void PutLinks(const Samples& samples, Window window, Recent* recent) {
 
 void PutLostMessages(const Context& context, Recent* recent) {
   for (const broker::QueueRow& row : context.broker.ListQueues()) {
+    if (row.serves && row.balance && row.balance->HasDamage()) {
+      const uint64_t at = row.balance->damaged_at.value();
+      if (context.clock.WallNow() - absl::FromUnixMicros(static_cast<int64_t>(at)) >
+          absl::Hours(24))
+        continue;
+      Recent::Lost& lost = *recent->add_lost();
+      lost.set_group(row.queue->group.value());
+      lost.set_is_of_queue(true);
+    }
     if (!row.serves || !row.stream || row.stream->lost == 0) continue;
     Recent::Lost& lost = *recent->add_lost();
     lost.set_group(row.queue->group.value());

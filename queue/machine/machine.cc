@@ -14,6 +14,7 @@ static_assert(kQueueImageVersion == Machine::kVersionMax);
 static_assert(kImageVersionWithBalance == Machine::kBalanceVersion);
 static_assert(kImageVersionWithEras == Machine::kErasVersion);
 static_assert(kImageVersionWithAnnotations == Machine::kAnnotationsVersion);
+static_assert(kImageVersionWithDamage == Machine::kDamageVersion);
 
 // A 64-bit hash that processes eight bytes at a time.
 uint64_t Hash(std::string_view bytes) {

@@ -50,10 +50,12 @@ class Machine {
   // The newest behaviour version that this program supports. A machine starts with version 1 and
   // changes with Upgrade commands, up to this version. Version 2 differs in the expiry of the queue
   // and in low priorities. Version 3 has a balance, version 4 has eras, and version 5 annotations.
-  static constexpr uint32_t kVersionMax = 5;
+  // Version 6 counts damaged messages.
+  static constexpr uint32_t kVersionMax = 6;
   static constexpr uint32_t kBalanceVersion = 3;
   static constexpr uint32_t kErasVersion = 4;
   static constexpr uint32_t kAnnotationsVersion = 5;
+  static constexpr uint32_t kDamageVersion = 6;
 
   // Requires: config.Validate().ok().
   explicit Machine(const QueueConfig& config, PlantedBug planted_bug = PlantedBug::kNone);

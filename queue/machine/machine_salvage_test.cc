@@ -145,6 +145,30 @@ TEST_F(MachineSalvageTest, TheEndOfAnEarlierSalvageDoesNotEndALaterOne) {
   EXPECT_EQ(ready(), 1U);
   EndSalvage(2);
   EXPECT_TRUE(machine_.ListSessions().empty());
+  EXPECT_EQ(machine_.GetBalance()->lost_entries, 2U);
+  EXPECT_EQ(machine_.GetBalance()->damaged_at, machine_.now());
+}
+
+TEST_F(MachineSalvageTest, ADamagedMessageCountsNeitherAsAcknowledgedNorAsSent) {
+  Apply(Upgrade{Machine::kDamageVersion, Era(5)});
+  Attach(kClient);
+  uint64_t number = 0;
+  for (const bool auto_settle : {false, true}) {
+    AttachConsumer attach;
+    attach.stamp = At(++number);
+    attach.consumer = ConsumerNumber(auto_settle ? 2 : 1);
+    attach.prefetch = 1;
+    attach.auto_settle = auto_settle;
+    Apply(attach);
+    Apply(GrantCredit{.stamp = At(++number), .consumer = attach.consumer, .credit = 1});
+    PublishOne(At(++number));
+    const OrderKey key(attach.consumer.value());
+    Apply(Settle{At(++number), {{attach.consumer, Verdict::kDamaged, {key, key}, Time()}}});
+    Apply(CancelConsumer{.stamp = At(++number), .consumer = attach.consumer});
+  }
+  const Balance balance = *machine_.GetBalance();
+  EXPECT_EQ(balance.out[Departure::kDamaged], 2U);
+  EXPECT_EQ(balance.out.Sum(), 2U);
 }
 
 }  // namespace

@@ -64,10 +64,11 @@ void MarkAsDelivered(const ReadySet& ready, DeliveryCountMap* tries);
 
 // An image begins with the version of its machine, so that a program without those rules refuses
 // it.
-inline constexpr uint8_t kQueueImageVersion = 5;
+inline constexpr uint8_t kQueueImageVersion = 6;
 inline constexpr uint8_t kImageVersionWithBalance = 3;
 inline constexpr uint8_t kImageVersionWithEras = 4;
 inline constexpr uint8_t kImageVersionWithAnnotations = 5;
+inline constexpr uint8_t kImageVersionWithDamage = 6;
 
 // Flags of a consumer in the encoded form.
 namespace image_flags {

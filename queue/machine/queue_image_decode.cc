@@ -261,10 +261,16 @@ absl::Status ReadBalance(base::Reader& reader, QueueImage& image) {
   Balance& balance = image.balance;
   balance.since = Time(reader.Varint64().value_or(0));
   bool is_in_range = true;
-  Balance::ForEachNumber(balance, [&](uint64_t& number) {
+  const auto read = [&](uint64_t& number) {
     number = reader.Varint64().value_or(UINT64_MAX);
     is_in_range = is_in_range && number < uint64_t{1} << 60;  // So no sum overflows.
-  });
+  };
+  Balance::ForEachNumber(balance, read);
+  if (image.version >= kImageVersionWithDamage) {
+    read(balance.out[Departure::kDamaged]);
+    read(balance.lost_entries);
+    balance.damaged_at = Time(reader.Varint64().value_or(0));
+  }
   const uint64_t present = image.messages.live() + image.delayed.size();
   if (!is_in_range || balance.in.Sum() != balance.out.Sum() + present ||
       balance.fates.Sum() > balance.Deaths())

@@ -159,6 +159,11 @@ std::string EncodeQueueImage(const QueueImage& image) {
     base::PutVarint64(&out, image.balance.since.value());
     Balance::ForEachNumber(image.balance, [&](uint64_t each) { base::PutVarint64(&out, each); });
   }
+  if (image.version >= kImageVersionWithDamage) {
+    base::PutVarint64(&out, image.balance.out[Departure::kDamaged]);
+    base::PutVarint64(&out, image.balance.lost_entries);
+    base::PutVarint64(&out, image.balance.damaged_at.value());
+  }
   if (image.version >= kImageVersionWithEras) image.eras.AppendTo(&out);
   if (image.version >= kImageVersionWithAnnotations) {
     image.annotations.AppendTo(&out);

@@ -111,6 +111,7 @@ class QueueState {
   void On(const Touch& command);
   void On(const Tick& command);
   void On(const Upgrade& command);
+  void On(const CountLostEntries& command);
   void ReportRemoved(const Command& command);
 
   // queue_state.cc

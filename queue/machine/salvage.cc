@@ -22,17 +22,24 @@ void MarkAsDelivered(const ReadySet& ready, DeliveryCountMap* tries) {
 // Messages may get the keys of others, which a link's destination has seen in the logged eras.
 void QueueState::BeginSalvageEra(Era logged) {
   const uint64_t era = base::Rng(eras_.current().value() ^ logged.value(), applied_.value()).Next();
-  On(Upgrade{.version = std::max(version_, Machine::kAnnotationsVersion), .era = Era(era | 1)});
+  On(Upgrade{.version = std::max(version_, Machine::kDamageVersion), .era = Era(era | 1)});
 }
 
 // The epoch counts the lost entries. So the end of an earlier salvage does not end this one.
 void QueueState::BeginSalvage() {
   BeginSalvageEra(Era(now_.value()));
+  ++balance_.lost_entries;
   while (!sessions_.all().empty() && sessions_.all().begin()->first != kSalvageSession) {
     EndSession(sessions_.all().begin()->first, SessionEventKind::kDetached, ReturnKind::kReplaced);
   }
   SessionState& salvage = sessions_.Open(kSalvageSession);
   salvage.epoch = salvage.epoch + 1;
+}
+
+void QueueState::On(const CountLostEntries& command) {
+  if (version_ < Machine::kDamageVersion) return;
+  balance_.lost_entries += command.entries;
+  balance_.damaged_at = now_;
 }
 
 void QueueState::Salvage(const Command& command) {
@@ -41,6 +48,8 @@ void QueueState::Salvage(const Command& command) {
     AcceptAll(*publish);
   } else if (const auto* const configure = std::get_if<Configure>(&command)) {
     On(*configure);
+  } else if (const auto* const lost = std::get_if<CountLostEntries>(&command)) {
+    On(*lost);
   } else if (const auto* const upgrade = std::get_if<Upgrade>(&command)) {
     BeginSalvageEra(upgrade->era);
   } else if (const auto* const attach = std::get_if<AttachSession>(&command)) {
@@ -57,6 +66,7 @@ void QueueState::Salvage(const Command& command) {
 // The lost entry may have been a Configure, which the host then repeats. Nothing expires until
 // then.
 void QueueState::EndSalvage() {
+  balance_.damaged_at = now_;
   while (delayed_.NextDue().value_or(now_ + 1) <= now_) MakeDelayedAvailable();
   MarkAsDelivered(ready_, &tries_);
   salvaged_ = messages_.next() - 1;

@@ -5,6 +5,15 @@
 #include "queue/machine/queue_state.h"
 
 namespace warren::queue {
+namespace {
+
+Departure DepartureAfter(Verdict verdict, uint32_t version) {
+  if (verdict == Verdict::kDamaged && version >= Machine::kDamageVersion)
+    return Departure::kDamaged;
+  return verdict == Verdict::kSent ? Departure::kSentWithoutAck : Departure::kAcknowledged;
+}
+
+}  // namespace
 
 void QueueState::On(const Settle& command) {
   if (Admit(command.stamp) == nullptr) return;
@@ -22,6 +31,14 @@ QueueState::ReturnKind QueueState::KindFor(const Consumer& consumer, ReturnKind 
 }
 
 void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
+  const bool is_damaged = DepartureAfter(settlement.verdict, version_) == Departure::kDamaged;
+  if (is_damaged) balance_.damaged_at = now_;  // A standby gives up its own copy only now.
+  if (is_damaged && consumer.auto_settle) {
+    uint64_t& sent = balance_.out[Departure::kSentWithoutAck];
+    const uint64_t damaged = std::min(sent, settlement.keys.size());
+    sent -= damaged;
+    balance_.out[Departure::kDamaged] += damaged;
+  }
   scratch_ranges_.clear();
   consumer.leases.Take(settlement.keys, scratch_ranges_);
   if (!settlement.annotations.empty() && version_ >= Machine::kAnnotationsVersion)
@@ -34,10 +51,9 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
     switch (settlement.verdict) {
       case Verdict::kSettle:
       case Verdict::kSent:
+      case Verdict::kDamaged:
         effects_->departures.settled += keys.size();
-        balance_.out[settlement.verdict == Verdict::kSent ? Departure::kSentWithoutAck
-                                                          : Departure::kAcknowledged] +=
-            keys.size();
+        balance_.out[DepartureAfter(settlement.verdict, version_)] += keys.size();
         Free(keys);
         break;
       case Verdict::kDeadLetter:

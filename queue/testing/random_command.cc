@@ -149,7 +149,7 @@ Settle AnySettle(base::Rng& rng) {
   Settlement settlement;
   for (uint64_t count = rng.Below(8); count > 0; --count) {
     if (rng.OneIn(2)) settlement.consumer = AnyIdentity<ConsumerNumber>(rng);
-    settlement.verdict = AnyChoice(rng, Verdict::kSent);
+    settlement.verdict = AnyChoice(rng, Verdict::kDamaged);
     settlement.keys = AnyRange(rng);
     settlement.not_before = rng.OneIn(3) ? AnyOrdinal<Time>(rng) : Time();
     if (rng.OneIn(4)) settlement.annotations = base::Bytes::Copy(std::string(rng.Below(3), 'a'));
@@ -206,6 +206,7 @@ constexpr std::array<Maker, kCommandAlternatives> kMakers = {
     [](base::Rng& rng) -> Command {
       return Upgrade{Any32(rng), Era(AnyNumber(rng, UINT64_MAX))};
     },
+    [](base::Rng& rng) -> Command { return CountLostEntries{Any32(rng)}; },
 };
 
 }  // namespace

@@ -158,6 +158,8 @@ struct DeliveredMessage {
   // As `failed`: no replica has the content. The session removes the message, and hides it from its
   // client. Requires: kProtocolEnvelopes.
   static constexpr uint32_t kLost = UINT32_MAX;
+  // The same, and the session uses queue::Verdict::kDamaged. Requires: kProtocolDamageCounts.
+  static constexpr uint32_t kDamaged = kLost - 1;
 
   OrderKey key;
   uint32_t acquired = 0;  // See queue::DeliveredRange.

@@ -58,6 +58,9 @@ class GroupHandle {
   // does not repeat after the disks were restored.
   virtual uint64_t nonce() const { return 1; }
 
+  // Returns how many live entries this replica has given up since the last call.
+  virtual uint64_t TakeLostEntries() { return 0; }
+
   // Reads single entries from memory or disk. The result arrives in StateMachine::OnRead() with the
   // same `tag`. Results of several calls may arrive in any order.
   virtual void Read(uint64_t tag, std::vector<raft::Index> indexes) = 0;

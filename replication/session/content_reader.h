@@ -48,7 +48,11 @@ class ContentReader {
     if (annotations.empty() || events_ == nullptr) return entry.Content(slot);
     return events_->Annotate(entry.Content(slot), annotations);
   }
-  bool ReportsLoss() const { return group_->protocol() >= kProtocolEnvelopes; }
+  // Returns DeliveredMessage::failed for a lost message; 0 if sessions may not know such a value.
+  uint32_t MarkOfLoss() const {
+    if (group_->protocol() >= kProtocolDamageCounts) return DeliveredMessage::kDamaged;
+    return group_->protocol() >= kProtocolEnvelopes ? DeliveredMessage::kLost : 0;
+  }
   bool Has(raft::Index index) const { return here_.contains(index); }
   void Put(raft::Index index, const base::Bytes& payload);
 

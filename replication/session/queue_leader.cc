@@ -30,11 +30,14 @@ bool HasLowPriority(const queue::Publish& publish) {
   });
 }
 
-bool HasAnnotations(const queue::Command& command) {
-  const auto* const settle = std::get_if<queue::Settle>(&command);
-  return settle != nullptr && std::ranges::any_of(settle->settlements, [](const auto& each) {
-           return !each.annotations.empty();
-         });
+// Returns 0 if every version can apply the command.
+uint32_t MachineVersionFor(const queue::Settle& settle) {
+  uint32_t version = 0;
+  for (const queue::Settlement& each : settle.settlements) {
+    if (each.verdict == queue::Verdict::kDamaged) return queue::Machine::kDamageVersion;
+    if (!each.annotations.empty()) version = queue::Machine::kAnnotationsVersion;
+  }
+  return version;
 }
 
 uint32_t MachineVersionFor(uint32_t protocol) {
@@ -172,7 +175,9 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
       HasLowPriority(std::get<queue::Publish>(parsed)))
     UpgradeFirst();
   // Its sender knows that all nodes support that version.
-  if (HasAnnotations(parsed)) UpgradeFirst(queue::Machine::kAnnotationsVersion);
+  if (const auto* const settle = std::get_if<queue::Settle>(&parsed)) {
+    if (const uint32_t version = MachineVersionFor(*settle); version > 0) UpgradeFirst(version);
+  }
   batch_.push_back({.payload = std::move(command.payload), .origin = part});
 }
 
@@ -363,6 +368,11 @@ void QueueLeader::OnDeadline() {
 }
 
 void QueueLeader::Flush() {
+  if (const uint64_t lost =
+          group_->protocol() >= kProtocolDamageCounts ? group_->TakeLostEntries() : 0) {
+    UpgradeFirst(queue::Machine::kDamageVersion);
+    Housekeep(queue::CountLostEntries{static_cast<uint32_t>(std::min<uint64_t>(lost, UINT32_MAX))});
+  }
   // Each proposal causes another flush, so housekeeping that was refused waits for its retry.
   const auto is_requested = [](const Proposal& each) {
     return std::holds_alternative<SessionPart>(each.origin) ||

@@ -12,7 +12,7 @@ using Run = base::IntervalSet::Run;
 
 bool IsForGood(queue::Verdict verdict) {
   return verdict == queue::Verdict::kSettle || verdict == queue::Verdict::kSent ||
-         verdict == queue::Verdict::kDeadLetter;
+         verdict == queue::Verdict::kDeadLetter || verdict == queue::Verdict::kDamaged;
 }
 
 // Calls `each` for the parts of `set` within [first, last].
@@ -86,7 +86,9 @@ bool SessionConsumers::Settle(const queue::Settlement& wanted,
   const uint64_t first = wanted.keys.first.value();
   const uint64_t last = std::min(wanted.keys.last.value(), base::IntervalSet::kPositionMax);
   if (first == last) {  // The most frequent case.
-    if (!consumer->held.Contains(first) || consumer->settling.Contains(first)) return false;
+    const bool was_sent = consumer->auto_settle && wanted.verdict == queue::Verdict::kDamaged;
+    if (!(was_sent || consumer->held.Contains(first)) || consumer->settling.Contains(first))
+      return false;
     SettleRun(*consumer, wanted, out);
     return true;
   }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint32_t kDamagedMax = 8;  // After this many consecutive refusals the session ends.
 
-bool IsLost(const DeliveredMessage& message) { return message.failed == DeliveredMessage::kLost; }
+bool IsLost(const DeliveredMessage& message) { return message.failed >= DeliveredMessage::kDamaged; }
 
 }  // namespace
 
@@ -231,16 +231,17 @@ void Session::Impl::OnDelivered(DeliveredMessages&& delivered) {
 
 // Otherwise they would keep their places in the prefetch limit, or use up the credit.
 void Session::Impl::RemoveLost(ConsumerNumber consumer, std::vector<DeliveredMessage>& messages) {
+  const BookedConsumer* const booked = consumers_.Find(consumer);
   for (const DeliveredMessage& message : messages) {
     if (!IsLost(message)) continue;
+    const bool is_counted = message.failed == DeliveredMessage::kDamaged;
     Settle({.consumer = consumer,
-            .verdict = queue::Verdict::kSettle,
+            .verdict = is_counted ? queue::Verdict::kDamaged : queue::Verdict::kSettle,
             .keys = {.first = message.key, .last = message.key},
             .not_before = {}});
   }
   SealSettles();
   const auto lost = static_cast<uint32_t>(std::erase_if(messages, IsLost));
-  const BookedConsumer* const booked = consumers_.Find(consumer);
   if (booked != nullptr && booked->drain == SessionNumber())
     GrantCredit(consumer, lost, /*drain=*/false);
 }

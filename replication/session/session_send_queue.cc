@@ -68,7 +68,7 @@ void SessionSendQueue::Put(const Range& range, const QueueEntry* entry, uint64_t
   for (uint64_t i = 0; i < messages; ++i) {
     const uint64_t slot = range.range.first.slot + i;
     const bool is_lost = entry == nullptr || slot >= entry->slots();
-    if (is_lost && !reader.ReportsLoss()) return;
+    if (is_lost && reader.MarkOfLoss() == 0) return;
     Outcome& outcome = Open(Rank::kDelivery);
     if (outcome.deliveries.empty() || outcome.deliveries.back().consumer != range.consumer ||
         outcome.deliveries.back().again != range.again) {
@@ -78,7 +78,7 @@ void SessionSendQueue::Put(const Range& range, const QueueEntry* entry, uint64_t
     base::Bytes content;
     if (!is_lost)
       content = reader.ContentOf(*entry, static_cast<uint32_t>(slot), range.range.annotations);
-    const uint32_t failed = is_lost ? DeliveredMessage::kLost : range.range.failed;
+    const uint32_t failed = is_lost ? reader.MarkOfLoss() : range.range.failed;
     open_bytes_ += content.size();
     ++open_messages_;
     outcome.deliveries.back().messages.push_back({.key = range.range.keys.first + i,

@@ -258,7 +258,7 @@ TEST_F(SessionSendQueueTest, LostContentIsReported) {
   line_.Deliver(kOne, false, Entries(1, 1, 11));
   const std::vector<Outcome> outcomes = TakeAll();
   ASSERT_EQ(outcomes.size(), 1u);
-  EXPECT_EQ(outcomes[0].deliveries.at(0).messages.at(0).failed, DeliveredMessage::kLost);
+  EXPECT_EQ(outcomes[0].deliveries.at(0).messages.at(0).failed, DeliveredMessage::kDamaged);
 }
 
 TEST_F(SessionSendQueueTest, LostContentIsSkippedForOlderSessions) {

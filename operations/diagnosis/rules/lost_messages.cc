@@ -1,4 +1,4 @@
-// Messages of a stream were damaged on all its replicas.
+// Messages of a stream or a queue were damaged on all its replicas.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +14,17 @@ void FindLostMessages(const Observation& seen, Findings* found) {
         return each.record->group.value() == lost.group();
       });
       if (queue == seen.queues.end()) continue;
+      if (lost.is_of_queue()) {
+        found->push_back(
+            {.object = ObjectOf(*queue),
+             .summary = "A queue has lost entries of its log",
+             .evidence = "They were damaged, and no replica had an intact copy. Their messages are "
+                         "missing, unless they had been consumed.",
+             .next_step = "Check the disks of its replicas. Publish the messages again, or restore "
+                          "them from an earlier backup. `warrenctl balance` lists all such queues. "
+                          "The finding ends after a day."});
+        continue;
+      }
       found->push_back(
           {.object = ObjectOf(*queue),
            .summary = "A stream has lost messages",

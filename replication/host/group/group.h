@@ -219,6 +219,7 @@ class Group final : public GroupHandle {
   // The entries that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
   const base::IntervalSet& lost() const { return repair_.lost(); }
+  uint64_t TakeLostEntries() override { return repair_.TakeNewlyLost(); }
   // Returns the entries that were lost, and whose file was back at the start of this node.
   base::IntervalSet ReturnedEntries() const;
   bool IsRemoved() const { return removed_; }
@@ -358,6 +359,7 @@ class Group final : public GroupHandle {
   void RepeatFailedReads();
   void MaybeAcceptLoss();
   void GiveUpDamaged();
+  bool IsAlone(const log::RecoveredGroup& found) const;
   absl::Status AcceptLoss(const log::RecoveredGroup& found);
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
@@ -370,7 +372,7 @@ class Group final : public GroupHandle {
   bool StartRepair(const absl::Status& status);
 
   // group_lost_entries.cc: see GroupTraits::continues_after_lost_entries.
-  bool ReplacesLostEntriesAlone(const raft::Membership& members) const;
+  bool GivesUpAlone(GroupKind kind, const raft::Membership& members) const;
   static bool IsReplacement(const raft::Entry& entry);
   bool MayReplaceLostEntries() const;
   void MaybeSkipLostEntries();

@@ -12,8 +12,10 @@ constexpr uint64_t kReplacementsPerPassMax = 65'536;
 }  // namespace
 
 // Learners get their entries from the voters, so they cannot repair the only one.
-bool Group::ReplacesLostEntriesAlone(const raft::Membership& members) const {
-  return traits_.continues_after_lost_entries && members.AllVoters() == raft::NodeSet{self()};
+bool Group::GivesUpAlone(GroupKind kind, const raft::Membership& members) const {
+  const auto found = machines_.find(kind);
+  return found != machines_.end() && members.AllVoters() == raft::NodeSet{self()} &&
+         (found->second.traits.continues_after_lost_entries || !found->second.stand_in.empty());
 }
 
 // May also hold for the first entry of a group's first leader.
@@ -66,7 +68,7 @@ void Group::ReplaceLostEntries(const base::IntervalSet& indexes, const raft::Ter
   Log().Error(
       "group.entries_lost",
       {{"entries", indexes.size()}, {"first", *indexes.First()}, {"last", *indexes.Last()}});
-  repair_.lost().UnionWith(indexes);
+  repair_.GiveUp(indexes);
   std::vector<raft::Entry> entries;
   for (const base::IntervalSet::Run& run : indexes.Runs()) {
     for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
@@ -91,10 +93,19 @@ base::IntervalSet Group::ReturnedEntries() const {
   return found.ok() ? std::move(found->returned) : base::IntervalSet();
 }
 
+// The leader counts a loss, and may not be the replica that has given the entry up. A new member
+// only copies old losses.
 void Group::NoteReplacements(std::span<const raft::Entry> entries) {
+  base::IntervalSet replaced;
   for (const raft::Entry& entry : entries) {
-    if (IsReplacement(entry)) repair_.lost().Insert(entry.id.index.value());
+    if (IsReplacement(entry)) replaced.Insert(entry.id.index.value());
   }
+  if (replaced.empty()) return;
+  if (MayReplaceLostEntries()) return repair_.lost().UnionWith(replaced);
+  const auto found = ports_->log().Describe(id_);
+  if (!found.ok() || repair_.incomplete_install() != nullptr) return;
+  replaced.IntersectWith(found->live);
+  repair_.GiveUp(replaced);
 }
 
 }  // namespace warren::replication

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "replication/host/group/group.h"
+#include "replication/protocol/history.h"
 
 namespace warren::replication {
 namespace {
@@ -267,6 +268,8 @@ void Group::Apply(std::span<const raft::Entry> entries) {
                          " is committed, but the replica has no state before it")));
       }
       if (const absl::Status status = ApplyToMachine(entry); !status.ok()) return Fail(status);
+      // A new member of an older version would misread the stand-in. It refuses the state after it.
+      if (entry.time == kStandInTime) snapshots_.Want();
     }
     if (early) continue;
     if (GroupWatcher* const watcher = ports_->watcher()) {

@@ -19,22 +19,6 @@ constexpr uint64_t kPlantedReadBatch = 8;
 // the repair may wait for a member that is down.
 constexpr size_t kReadsAfterRepairMax = 256;
 
-// Learners get their entries from the voters, so they cannot repair the only one.
-bool GivesUpAlone(const MachineKinds& kinds, GroupKind kind, const raft::Membership& members,
-                  NodeId self) {
-  const auto found = kinds.find(kind);
-  return found != kinds.end() && !found->second.stand_in.empty() &&
-         members.AllVoters() == raft::NodeSet{self};
-}
-
-// A replica without a snapshot has received its state from a leader, so it is not alone.
-bool IsAlone(const MachineKinds& kinds, const log::RecoveredGroup& found, NodeId self) {
-  if (found.snapshot == nullptr) return false;
-  const raft::Membership& members = found.snapshot->membership;
-  return members.AllMembers().size() <= 1 ||
-         GivesUpAlone(kinds, KindOfState(found.snapshot->state), members, self);
-}
-
 }  // namespace
 
 // ---- Snapshots
@@ -164,7 +148,7 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
   repair_.Change(ports_->fetch_budget(), [&](Fetcher& fetcher) {
     entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
   });
-  if (MayReplaceLostEntries()) NoteReplacements(entries);
+  NoteReplacements(entries);
   size_t bytes = 0;
   for (const raft::Entry& entry : entries) bytes += raft::AccountedBytes(entry);
   ports_->fetch_budget().OnBytes(ports_->clock().Now(), bytes);
@@ -198,6 +182,14 @@ void Group::RepeatFailedReads() {
   }
 }
 
+// A replica without a snapshot has received its state from a leader, so it is not alone.
+bool Group::IsAlone(const log::RecoveredGroup& found) const {
+  if (found.snapshot == nullptr) return false;
+  const raft::Membership& members = found.snapshot->membership;
+  return members.AllMembers().size() <= 1 ||
+         GivesUpAlone(KindOfState(found.snapshot->state), members);
+}
+
 // No member can provide the remaining entries. If they are above the snapshot, they may never have
 // been committed: the log then ends before them, and this replica is amnesiac. A group with one
 // member continues without the lost entries, and so does one after FetchOnlyFrom().
@@ -206,7 +198,7 @@ void Group::MaybeAcceptLoss() {
   // Such a group has its state, and OnRead() deals with lost entries when they are needed.
   if (traits_.continues_after_lost_entries && machine_ != nullptr) {
     const auto found = ports_->log().Describe(id_);
-    if (found.ok() && ReplacesLostEntriesAlone(found->snapshot->membership)) {
+    if (found.ok() && GivesUpAlone(kind_, found->snapshot->membership)) {
       StopFetching();
       if (const absl::Status status = StartWithCompleteLog(); !status.ok()) Fail(status);
       return;
@@ -217,9 +209,7 @@ void Group::MaybeAcceptLoss() {
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
   const bool all_uncommitted = *lost.First() > found->base.id.index.value();
-  if (!IsAlone(machines_, *found, self()) && !all_uncommitted &&
-      !repair_.fetcher()->applied_by_others())
-    return;
+  if (!IsAlone(*found) && !all_uncommitted && !repair_.fetcher()->applied_by_others()) return;
   if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
 }
 
@@ -231,8 +221,7 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   pending.write.group = id_;
   const auto above = found.missing.NextRun(found.base.id.index.value() + 1);
   const std::optional<raft::Index> applied = repair_.fetcher()->applied_by_others();
-  const bool keeps_later =
-      IsAlone(machines_, found, self()) || (applied && above && above->first > applied->value());
+  const bool keeps_later = IsAlone(found) || (applied && above && above->first > applied->value());
   base::IntervalSet needed = repair_.fetcher()->Unobtainable();
   needed.IntersectWith(found.missing);
   if (applied) repair_.given_up() += needed.size();
@@ -268,7 +257,11 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
   WARREN_RETURN_IF_ERROR(StartWithCompleteLog());
   // Otherwise no other replica could ever complete a copy of the snapshot.
-  if (applied) ReplaceLostEntries(needed, found.terms);
+  if (applied) {
+    ReplaceLostEntries(needed, found.terms);
+  } else if (!StandInOf(machines_, found.snapshot).empty()) {
+    repair_.GiveUp(needed);  // They are replaced when they are read.
+  }
   return absl::OkStatus();
 }
 
@@ -364,14 +357,11 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
   ports_->Touch(id_);
   // Without replacements, no new replica could ever copy the group. The reader tries again.
   if (absl::IsDataLoss(entries.status()) && IsRunning() &&
-      ReplacesLostEntriesAlone(core_->membership())) {
-    const auto found = ports_->log().Describe(id_);
-    if (found.ok() && !writes_.IsStuck()) ReplaceLostEntries(found->missing, found->terms);
-    entries = absl::UnavailableError(entries.status().message());
-  }
-  if (absl::IsDataLoss(entries.status()) && IsRunning() &&
-      GivesUpAlone(machines_, kind_, core_->membership(), self()))
+      GivesUpAlone(kind_, core_->membership())) {
     GiveUpDamaged();
+    if (traits_.continues_after_lost_entries)
+      entries = absl::UnavailableError(entries.status().message());
+  }
   switch (tag.purpose) {
     case ReadTag::Purpose::kCatchUp:
       return OnLoaded(tag.number, entries);
@@ -386,6 +376,7 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
 void Group::GiveUpDamaged() {
   auto found = ports_->log().Describe(id_);
   if (!found.ok() || writes_.IsStuck()) return;
+  if (traits_.continues_after_lost_entries) return ReplaceLostEntries(found->missing, found->terms);
   // A restart would apply the entries above the snapshot again. The reader repeats its read.
   const uint64_t above = found->base.id.index.value() + 1;
   if (found->missing.EraseRange(above, base::IntervalSet::kPositionMax) > 0) snapshots_.Want();
@@ -405,7 +396,7 @@ bool Group::Repairs(uint64_t number, const absl::Status& status) {
 
 bool Group::StartRepair(const absl::Status& status) {
   if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1 ||
-      GivesUpAlone(machines_, kind_, core_->membership(), self()))
+      (!traits_.continues_after_lost_entries && GivesUpAlone(kind_, core_->membership())))
     return false;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok() || found->missing.empty()) return false;

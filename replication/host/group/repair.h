@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
 
 #include "raft/snapshot.h"
 #include "replication/host/group/fetch_rate_limiter.h"
@@ -61,6 +62,12 @@ class Repair {
 
   // The entries that no member has any more.
   base::IntervalSet& lost() { return lost_; }
+  void GiveUp(const base::IntervalSet& live) {
+    const uint64_t before = lost_.size();
+    lost_.UnionWith(live);
+    newly_lost_ += lost_.size() - before;
+  }
+  uint64_t TakeNewlyLost() { return std::exchange(newly_lost_, 0); }
   uint64_t& given_up() { return given_up_; }  // See Group::LogSummary.
   uint64_t given_up() const { return given_up_; }
   const base::IntervalSet& lost() const { return lost_; }
@@ -73,6 +80,7 @@ class Repair {
   raft::SnapshotRef incomplete_install_;
   uint32_t unstored_installs_ = 0;
   base::IntervalSet lost_;
+  uint64_t newly_lost_ = 0;
   uint64_t given_up_ = 0;
 };
 

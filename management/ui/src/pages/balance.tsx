@@ -165,7 +165,7 @@ export function Balance({ vhost, queue }: { vhost: string; queue?: string }) {
         />
       </Panel>
       {data && data.lost.length > 0 && (
-        <Panel title="Lost with nodes or sites">
+        <Panel title="Lost with disks, nodes or sites">
           <Losses name="lost messages" of={data.lost} {...losses} />
         </Panel>
       )}
