@@ -67,9 +67,10 @@ RecoveryPlan::Remedy RecoveryPlan::RemedyFor(const Group& group) const {
   std::vector<cluster::NodeId> needed;
   const bool can_elect = CompleteMajority(group, group.view.voters(), &needed) &&
                          CompleteMajority(group, group.view.outgoing_voters(), &needed);
-  if (can_elect ? needed.empty() : !has_lost_voter || group.has_leader || group.is_gone) return {};
+  if (can_elect ? needed.empty() : group.has_leader || group.is_gone) return {};
   if (const cluster::NodeId awaited = FindAwaited(group, Awaited::kAnyFetch); !awaited.IsNone())
     return {.waits_for = awaited};
+  if (!can_elect && !has_lost_voter) return {};
   if (!can_elect) return {.goes_on_alone = group.best_at};  // A voter has no replica.
   if (!has_lost_voter && !has_lost_nodes_) return {.needs_operator = true};
   // A learner cannot win the election, but may have entries that the voters have lost.

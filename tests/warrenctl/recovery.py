@@ -308,6 +308,20 @@ class DamagedSurvivor(WithRecovery):
         self.assertRegex(self.a.ctl("recover_majority", self.c.name, "--for-good"), r"q\s.*\sok; .* has lost 1 entries")
         await_that(lambda: messages(self.a).get("q") == 4, "the queue is back")
 
+    def test_two_damaged_replicas_keep_the_messages_after_their_damage(self):
+        publish(self.a, "q", b"all have it", **QUORUM)
+        self.nodes.await_votes()
+        self.c.stop()
+        for body in (b"damaged later", b"after the damage", b"the last one"):
+            publish(self.a, "q", body, **QUORUM)
+        for node in (self.a, self.b):
+            node.stop()
+            self.damage(node, b"damaged later")
+        self.start(self.a, self.b, self.c)
+        await_that(lambda: "has fetched" in self.c.attempt("recover_majority").stdout, "the replicas are awaited")
+        self.assertIn("has lost 1 entries", self.c.ctl("recover_majority", "--for-good"))
+        await_that(lambda: messages(self.c).get("q") == 3, "the queue is back")
+
     def test_a_backlog_loses_only_its_damaged_message(self):
         publish(self.b, "q", b"all have it", **QUORUM)
         self.nodes.await_votes()

@@ -25,7 +25,8 @@ void FindQueueUnavailable(const Observation& seen, Findings* found) {
       finding.evidence = "Clients can neither publish to it nor consume from it.";
       finding.next_step =
           "If a node has logged group.cannot_vote for it, run `warrenctl resume_voting` there; of "
-          "two, choose the one whose disk is undamaged. If one of its nodes was removed or "
+          "two, choose the one whose disk is undamaged. If its replicas log group.catching_up "
+          "without progress, or if one of its nodes was removed or "
           "replaced, `warrenctl recover_majority` shows what can be saved.";
     } else {
       finding.summary = "A queue is unavailable because its nodes are down";

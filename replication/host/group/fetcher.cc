@@ -138,7 +138,7 @@ std::vector<raft::Entry> Fetcher::OnAnswer(base::MonotonicTime now, NodeId from,
   fetched_ += taken.size();
   answer.dead.IntersectWith(lacking_);
   if (!answer.dead.empty()) {
-    answer.dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax);
+    is_outrun_ |= answer.dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax) > 0;
   }
   dead_ += answer.dead.size();
   lacking_.Subtract(answer.dead);
@@ -178,6 +178,10 @@ base::IntervalSet Fetcher::Unobtainable() const {
     if (!open.empty() && !source.is_lost) return {};
   }
   return lacking_;
+}
+
+bool Fetcher::MayHaveOnlyCopy() const {
+  return !is_outrun_ && std::ranges::any_of(sources_, &Source::has_replica);
 }
 
 void Fetcher::RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied) {

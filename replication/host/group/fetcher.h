@@ -64,6 +64,9 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
+  // Returns false if a source has applied and dropped a missing entry above `base`, so that it can
+  // replace this log, or if no source has a replica.
+  bool MayHaveOnlyCopy() const;
   // Call if all other nodes are lost. Unobtainable() then needs no report from them. No replica on
   // `nodes` may have applied an entry above `applied`.
   void RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied);
@@ -107,6 +110,7 @@ class Fetcher {
   raft::Index base_;
   raft::TermRuns terms_;
   const HostBug bug_;
+  bool is_outrun_ = false;
   base::GrowingTimeout timeout_;
   base::IntervalSet lacking_;  // Wanted or asked.
   base::IntervalSet storing_;

@@ -208,8 +208,12 @@ void Group::MaybeAcceptLoss() {
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
-  const bool all_uncommitted = *lost.First() > found->base.id.index.value();
-  if (!IsAlone(*found) && !all_uncommitted && !repair_.fetcher()->applied_by_others()) return;
+  // The entries after a committed one may have the only copies of confirmed messages.
+  const bool may_salvage = *lost.First() <= found->hard_state.commit.value() &&
+                           repair_.fetcher()->MayHaveOnlyCopy() &&
+                           !StandInOf(machines_, found->snapshot).empty();
+  const bool may_truncate = *lost.First() > found->base.id.index.value() && !may_salvage;
+  if (!IsAlone(*found) && !may_truncate && !repair_.fetcher()->applied_by_others()) return;
   if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
 }
 
@@ -305,7 +309,11 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
     fetch.OnRead(*std::move(entries));
   } else if (!traits_.continues_after_lost_entries || absl::IsDataLoss(entries.status()) ||
              absl::IsNotFound(entries.status())) {
-    fetch.OnFirstMissing();  // A read fails only if its first entry is not available.
+    // A read fails only if its first entry is not available.
+    fetch.OnFirstMissing([this](raft::Index index) {
+      return !traits_.continues_after_lost_entries && machine_ != nullptr &&
+             index <= applied_.index() && !machine_->IsLive(index);
+    });
     if (traits_.continues_after_lost_entries && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.

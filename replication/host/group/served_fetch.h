@@ -67,7 +67,10 @@ class ServedFetch {
       answer_.entries.push_back(std::move(entry));
     }
   }
-  void OnFirstMissing() { unread_.PopFirst(); }
+  void OnFirstMissing(absl::FunctionRef<bool(raft::Index)> is_dead) {
+    const uint64_t index = *unread_.PopFirst();
+    if (is_dead(raft::Index(index))) answer_.dead.Insert(index);
+  }
   FetchAnswer TakeAnswer() {
     if (const auto next = unread_.First()) answer_.last_considered = raft::Index(*next - 1);
     return std::move(answer_);

@@ -35,7 +35,7 @@ TEST(ServedFetchTest, FullAnswerDoesNotClaimThatUnreadEntriesAreMissing) {
 
 TEST(ServedFetchTest, UnreadableEntryIsSkipped) {
   ServedFetch fetch = Serve(1000);
-  fetch.OnFirstMissing();
+  fetch.OnFirstMissing([](raft::Index) { return false; });
   EXPECT_EQ(fetch.NextRead(2).first, raft::Index(4));
   EXPECT_EQ(fetch.NextRead(2).last, raft::Index(5));
 }
