@@ -9,10 +9,25 @@
 
 #include "base/check.h"
 #include "queue/command_codec.h"
+#include "queue/salvage.h"
 #include "replication/session/queue_entry.h"
+#include "standby/formats.h"
 #include "standby/take_over.h"
 
 namespace warren::standby {
+namespace {
+
+// Saves the decoding of nearly all entries.
+std::optional<queue::Command> FindShortCommand(const raft::Entry& entry) {
+  constexpr size_t kBytesMax = 32;
+  if (entry.payload.empty() || entry.payload.size() > kBytesMax) return std::nullopt;
+  const auto head = replication::QueueEntry::OpenHead(entry.payload);
+  queue::Command command;
+  if (!head.ok() || !queue::DecodeCommandInto(head->command, command).ok()) return std::nullopt;
+  return command;
+}
+
+}  // namespace
 
 queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, queue::Time now,
                                  queue::Span ttl_extension) {
@@ -29,6 +44,34 @@ queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, 
   if (kept.expires)
     published.ttl = until(queue::After(*kept.expires, ttl_extension)) - published.delay;
   return published;
+}
+
+bool IsStandIn(const queue::Command& command) {
+  const auto* const attach = std::get_if<queue::AttachSession>(&command);
+  return attach != nullptr && attach->session == queue::kSalvageSession;
+}
+
+bool IsStandIn(const raft::Entry& entry) {
+  const std::optional<queue::Command> command = FindShortCommand(entry);
+  return command && IsStandIn(*command);
+}
+
+std::optional<raft::LogTime> FindDamage(const Piece& piece) {
+  // In the flow of a standby, the state is that of a copy.
+  const auto copy = Decode<CopyImage>(base::Bytes::Copy(piece.state));
+  const std::string& state = copy.ok() ? copy->machine : piece.state;
+  std::optional<raft::LogTime> at;
+  if (CopiedQueue queue; !state.empty() &&
+                         static_cast<uint8_t>(state.front()) >= queue::Machine::kDamageVersion &&
+                         queue.Restore(state).ok()) {
+    const queue::Balance* const balance = queue.machine().GetBalance();
+    if (balance != nullptr && balance->HasDamage()) at = raft::LogTime(balance->damaged_at.value());
+  }
+  for (const raft::Entry& entry : piece.entries) {
+    const std::optional<queue::Command> command = FindShortCommand(entry);
+    if (command && std::holds_alternative<queue::CountLostEntries>(*command)) at = entry.time;
+  }
+  return at;
 }
 
 void CopiedQueue::ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> visit) const {
@@ -77,7 +120,7 @@ absl::StatusOr<CopiedMachine::Outline> CopiedQueue::ExtractOutline(const raft::E
         absl::StrCat("this version of Warren does not understand entry ", entry.id.index.value()));
   }
   std::string_view outline = entry.payload.view();
-  const bool has_contents = std::holds_alternative<queue::Publish>(command);
+  const bool has_contents = std::holds_alternative<queue::Publish>(command) || IsStandIn(command);
   if (has_contents) {
     const auto start = static_cast<size_t>(head->command.data() - outline.data());
     outline = outline.substr(0, start + head->command.size());

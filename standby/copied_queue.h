@@ -8,6 +8,7 @@
 #include "queue/machine/machine.h"
 #include "replication/session/queue_replica.h"
 #include "standby/copied_machine.h"
+#include "standby/flow.h"
 
 namespace warren::standby {
 
@@ -20,6 +21,13 @@ struct KeptMessage {
 // Returns the message for another queue, with the delay and the TTL that are left at `now`.
 queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, queue::Time now,
                                  queue::Span ttl_extension = 0);
+
+// Returns whether the command replaces a lost entry. A copy stores it as the contents of that
+// entry. Otherwise the lost messages would get the contents of the next one.
+bool IsStandIn(const queue::Command& command);
+bool IsStandIn(const raft::Entry& entry);
+// Returns when the queue has last lost entries, if the piece shows that.
+std::optional<raft::LogTime> FindDamage(const Piece& piece);
 
 class CopiedQueue final : public CopiedMachine {
  public:

@@ -9,6 +9,7 @@
 #include "broker/catalog/queue_types.h"
 #include "broker/ports/group_kinds.h"
 #include "standby/copy_log.h"
+#include "replication/session/queue_replica.h"
 
 namespace warren::broker {
 namespace {
@@ -60,6 +61,11 @@ raft::Entry ForReader(const raft::Entry& entry) {
       !Group::IsBecomeCopy(entry))
     return entry;
   return {.id = entry.id, .time = entry.time, .payload = {}};
+}
+
+// For a live entry that the queue has lost; see standby::IsStandIn().
+raft::Entry StandInFor(const raft::Entry& lost) {
+  return {.id = lost.id, .time = lost.time, .payload = replication::QueueReplica::StandIn()};
 }
 
 }  // namespace
@@ -358,7 +364,7 @@ void FlowSource::ReadMore(std::unique_ptr<CatchUp> work) {
   if (!next || group == nullptr || work->bytes >= kPieceBytes || ++work->reads > kReadsPerPiece)
     return Finish(*work);
   const size_t bytes_max = kPieceBytes - work->bytes;
-  auto on_read = [this,
+  auto on_read = [this, is_of_queue = group->kind() == replication::GroupKind::kQueue,
                   work = std::move(work)](absl::StatusOr<std::vector<raft::Entry>> read) mutable {
     if (!read.ok() || read->empty()) {  // It was consumed meanwhile, so the image is too old.
       if (watch_ != nullptr) watch_->images.erase(work->request.queue);
@@ -366,7 +372,7 @@ void FlowSource::ReadMore(std::unique_ptr<CatchUp> work) {
     }
     for (const raft::Entry& entry : *read) {
       if (!work->image->replica.live.Contains(entry.id.index.value())) continue;
-      work->entries.push_back(ForReader(entry));
+      work->entries.push_back(is_of_queue && entry.payload.empty() ? StandInFor(entry) : ForReader(entry));
       work->bytes += raft::AccountedBytes(entry);
     }
     work->read_through = read->back().id.index;

@@ -131,7 +131,8 @@ std::string ToText(raft::LogTime time) {
 }
 
 std::string WarningOfKept(const Manifest& manifest) {
-  return absl::StrCat("the cluster has gone backwards after series ", manifest.series,
+  return absl::StrCat("the cluster has lost messages or gone backwards after series ",
+                      manifest.series,
                       ", so later series may lack messages that it has. It is kept until you delete"
                       " its folder and ",
                       IndexName(manifest.series), "; to restore it, use --time ",

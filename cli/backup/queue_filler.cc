@@ -146,6 +146,7 @@ class Appender final : public QueueFiller {
     const queue::EntryIndex index(entry.id.index.value());
     while (next_ < wanted_.size() && wanted_[next_].position.entry == index) {
       const ReplayedQueue::Message& wanted = wanted_[next_++];
+      if (standby::IsStandIn(command)) continue;
       const uint32_t slot = wanted.position.slot;
       if (publish == nullptr || slot >= std::min(publish->messages.size(), opened.slots()))
         return absl::DataLossError("an entry of the backup lacks a message");

@@ -1,6 +1,7 @@
 #include "cli/backup/recorder.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -13,6 +14,7 @@
 #include "cli/backup/flow_reader.h"
 #include "cli/backup/replay.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "standby/copied_queue.h"
 
 namespace warren::backup {
 namespace {
@@ -215,6 +217,7 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   WARREN_RETURN_IF_ERROR(KeepEarlierSeries());
   const bool was_usable = manifest_.IsUsable();
   WARREN_RETURN_IF_ERROR(Note(*batch));
+  WARREN_RETURN_IF_ERROR(NoteLostEntries(*batch, was_usable));
   bytes_behind_ = batch->bytes_behind;
   const raft::LogTime now = batch->now;
   const bool becomes_usable = !was_usable && manifest_.IsUsable();
@@ -330,18 +333,45 @@ absl::Status Recorder::Keep(Manifest* series) {
            !at->second.IsComplete();
   };
   if (std::ranges::any_of(series->streams, lacks_state))
-    WARREN_RETURN_IF_ERROR(KeepPredecessorOf(*series));
+    WARREN_RETURN_IF_ERROR(KeepPredecessorOf(*series, raft::LogTime(UINT64_MAX)));
   return archive_.WriteManifest(*series, Store::IfExists::kReplace);
 }
 
-absl::Status Recorder::KeepPredecessorOf(const Manifest& series) {
+// The previous series may have the only copy of the lost messages. A series that was usable when
+// they were lost has them itself.
+absl::Status Recorder::NoteLostEntries(const standby::Batch& batch, bool was_usable) {
+  std::set<raft::GroupId> damaged;
+  std::optional<raft::LogTime> latest;
+  for (const standby::Item& item : batch.items) {
+    const auto* const piece = std::get_if<standby::Piece>(&item);
+    if (piece == nullptr) continue;
+    if (!was_usable) latest = std::max(latest, standby::FindDamage(*piece));
+    if (piece->kind == standby::Piece::Kind::kEntries) continue;
+    for (const raft::Entry& entry : piece->entries) {
+      if (standby::IsStandIn(entry)) damaged.insert(piece->queue);
+    }
+  }
+  if (latest) WARREN_RETURN_IF_ERROR(KeepPredecessorOf(manifest_, *latest));
+  if (damaged.empty()) return absl::OkStatus();
+  for (const auto& [vhost, content] : copied_.state().vhosts()) {
+    for (const auto& [name, queue] : content.queues) {
+      if (queue->copy_of && damaged.contains(queue->copy_of->source))
+        options_.warn(NameOfQueue(vhost, name) +
+                      " has lost messages by damage; this series lacks them");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Recorder::KeepPredecessorOf(const Manifest& series, raft::LogTime if_usable_before) {
   WARREN_ASSIGN_OR_RETURN(std::vector<uint64_t> all, archive_.ListSeries());
   std::ranges::reverse(all);
   for (const uint64_t number : all) {
     if (number >= series.series) continue;
     absl::StatusOr<Manifest> old = archive_.ReadManifest(number);
     if (absl::IsUnavailable(old.status())) return old.status();
-    if (old.ok() && old->IsRestorable() && old->cluster == series.cluster) return Keep(&*old);
+    if (!old.ok() || !old->IsRestorable() || old->cluster != series.cluster) continue;
+    return old->first <= if_usable_before ? Keep(&*old) : absl::OkStatus();
   }
   return absl::OkStatus();
 }

@@ -77,7 +77,8 @@ class Recorder {
   bool IsFull() const;
   bool GoesBackwards(const standby::Batch& batch);
   absl::Status Keep(Manifest* series);
-  absl::Status KeepPredecessorOf(const Manifest& series);
+  absl::Status NoteLostEntries(const standby::Batch& batch, bool was_usable);
+  absl::Status KeepPredecessorOf(const Manifest& series, raft::LogTime if_usable_before);
   absl::Status KeepEarlierSeries();
   absl::Status Note(const standby::Batch& batch);
   void OnCut(const standby::RoundEnd& end, const standby::Batch& batch);

@@ -134,11 +134,13 @@ absl::Status Replay::Add(standby::Piece piece) {
     queue.after = {};
     ++queue.restarts;
     tracked.present.Clear();
+    tracked.lost.Clear();
   }
   for (raft::Entry& entry : piece.entries) {
     WARREN_ASSIGN_OR_RETURN(auto outline, queue.machine->ExtractOutline(entry), NameOf(queue));
     if (!queue.stores_chunks()) {
       tracked.present.Insert(entry.id.index.value());
+      if (standby::IsStandIn(entry)) tracked.lost.Insert(entry.id.index.value());
     } else if (outline.has_contents) {
       const auto head = *broker::streams::Decode<broker::streams::RecordHead>(entry.payload);
       tracked.present.InsertRange(head.offset.value(),
@@ -233,6 +235,8 @@ absl::Status Replay::TakeOver(Tracked& tracked, standby::Round standby_cut) cons
     if (!manifest_.has_exact_cuts && of_standby->HoldsSnapshot()) queue.is_incomplete = true;
     queue.machine = std::move(*of_standby).ReleaseMachine();
   }
+  if (!tracked.lost.empty()) tracked.lost.IntersectWith(queue.machine->Live(queue.last));
+  queue.is_incomplete = queue.is_incomplete || !tracked.lost.empty();
   if (CountMessages(tracked.present, queue)) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat("series ", manifest_.series, " lacks messages of ", NameOf(queue)));

@@ -70,6 +70,7 @@ class Replay {
     ReplayedQueue queue{};
     standby::Copy copy = standby::Copy();
     base::IntervalSet present{};        // The indexes of its entries; for a stream, the offsets.
+    base::IntervalSet lost{};           // The indexes of stand-ins.
     StandbyCopy* of_standby = nullptr;  // Is `queue.machine`, if the backup is of a standby.
   };
 

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import shutil
 import socket
 import tempfile
@@ -363,6 +364,31 @@ class DamagedSurvivor(WithRecovery):
         found = self.a.client().take_all("q")
         self.assertEqual([frame.body[:9] for frame in found], bodies[:3] + bodies[4:])
         self.assertTrue(all(frame.fields["redelivered"] for frame in found))
+        self.a.kill()
+        self.start(self.a)
+        await_that(lambda: "no replica had them" in self.a.ctl("balance", "q"), "the loss is listed")
+        self.assertIn("A queue has lost entries", self.a.attempt("doctor").stdout)
+
+    def test_a_restore_does_not_give_a_lost_message_the_content_of_another(self):
+        client = self.a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        bodies = [b"order %03d" % number for number in range(400)]
+        client.ask("confirm.select", {})
+        for body in bodies:  # Each one has an entry of its own.
+            client.publish("", "q", body + bytes(90_000), **{"delivery-mode": 2})
+            self.assertEqual(client.next().name, "basic.ack")
+        backup = str(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "backup")
+        self.a.stop()
+        self.damage(self.a, bodies.pop(3))
+        self.start(self.a)
+        await_that(lambda: messages(self.a).get("q"), "the queue is back")
+        self.assertIn("queue 'q' in vhost '/' has lost messages", self.a.attempt("backup", backup).stderr)
+        self.a.restart()
+        await_that(lambda: "no replica had them" in self.a.ctl("balance", "q"), "the loss is still listed")
+        for queue in ("q", "kept"):
+            self.a.ctl("delete_queue", queue)
+        self.assertIn("may lack messages of queue 'q'", self.a.attempt("restore", backup).stderr)
+        self.assertEqual([frame.body[:9] for frame in self.a.client().take_all("q")], bodies)
 
     def test_the_only_replica_serves_the_backlog_behind_its_damage(self):
         client = self.a.client()
@@ -375,6 +401,8 @@ class DamagedSurvivor(WithRecovery):
         bodies = [frame.body[:9] for frame in self.a.client().take_all("q")]
         self.assertNotIn(b"order 020", bodies)
         self.assertEqual(bodies[-350:], [b"order %03d" % number for number in range(50, 400)])
+        await_that(lambda: re.search(rf"damaged +{400 - len(bodies)}\n", self.a.ctl("balance", "q")), "the loss is counted")
+        self.assertIn("no replica had them", self.a.ctl("balance", "q"))
 
     def test_the_only_replica_gets_mirrors_despite_its_damage(self):
         client = self.a.client()

@@ -88,6 +88,7 @@ absl::Status Salvage::Read(raft::Index source, const base::Bytes& payload, raft:
   queue::Command command;
   WARREN_RETURN_IF_ERROR(entry.Open(payload));
   WARREN_RETURN_IF_ERROR(queue::DecodeCommandInto(entry.command(), command));
+  if (standby::IsStandIn(command)) return absl::OkStatus();
   const auto* const publish = std::get_if<queue::Publish>(&command);
   const queue::Position first{queue::EntryIndex(source.value()), 0};
   for (auto kept = std::ranges::lower_bound(messages_, first, {}, &standby::KeptMessage::position);
