@@ -367,7 +367,9 @@ class Restoring {
       if (version >= broker::streams::kFourthVersion) return replication::kProtocolEras;
       return version == broker::streams::kThirdVersion ? replication::kProtocolMirroredQueues : 0;
     }
-    if (version >= queue::kImageVersionWithEras) return replication::kProtocolEras;
+    if (version >= queue::kImageVersionWithDamage) return replication::kProtocolDamageCounts;
+    if (version == queue::kImageVersionWithAnnotations) return replication::kProtocolEnvelopes;
+    if (version == queue::kImageVersionWithEras) return replication::kProtocolEras;
     if (version == queue::kImageVersionWithBalance) return replication::kProtocolBalances;
     return queue::UsesLaterFormats(state) ? replication::kProtocolMirroredQueues : 0;
   }
