@@ -1,4 +1,5 @@
 #include <chrono>
+#include <memory>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -163,7 +164,8 @@ Command PreviewReplacement() {
 }
 
 Command RecoverMajority() {
-  return Lists(
+  const auto unfinished = std::make_shared<size_t>();
+  Command command = Lists(
       {.name = "recover_majority",
        .help = "Restore service after the permanent loss of a majority of the nodes, or of "
                "a queue's replicas. Lists the queues that can continue on the remaining "
@@ -178,7 +180,18 @@ Command RecoverMajority() {
        .is_harmful = true,
        .columns = {"name", "vhost", "type", "goes_on_at", "result"},
        .if_none = "no queue has lost its majority"},
-      &Recovery::RecoverMajority);
+      &Recovery::RecoverMajority, nullptr, [unfinished](const Call&, const admin::v1::Recovered& row) {
+        *unfinished += row.is_unfinished() ? 1 : 0;
+        return true;
+      });
+  command.run = [list = std::move(command.run), unfinished](Call& call) -> absl::Status {
+    *unfinished = 0;
+    WARREN_RETURN_IF_ERROR(list(call));
+    if (*unfinished == 0) return absl::OkStatus();
+    return absl::UnavailableError(absl::StrCat(
+        *unfinished, " of the listed queues cannot continue yet; the column `result` says why"));
+  };
+  return command;
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "cluster/catalog/pattern.h"
 #include "operations/membership/recovery_plan.h"
 #include "operations/queues/replicas.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::operations {
 namespace {
@@ -97,6 +98,14 @@ class Recovery {
   // Lets the awaited replicas finish their fetches without the lost nodes, and plans again.
   absl::Status EndFetches(const MemberList& member_list, const std::vector<NodeId>& lost,
                           const cluster::Pattern& names, RecoveryPlan* plan) const {
+    for (const MemberList::Node& node : member_list.nodes()) {
+      const NodeId id = node.record.node;
+      if (id == context_.Self() || !node.is_up || plan->AwaitedFetches().empty() ||
+          context_.broker.node().ProtocolOf(id) >= replication::kProtocolDamageCounts)
+        continue;
+      return Refuse(absl::StrCat("a replica has damaged entries, and ", node.name,
+                                 " could not continue without them; upgrade that node first"));
+    }
     absl::Status status;
     base::PollUntil(kAwaiting, [&] {
       const RecoveryPlan::GroupsByNode fetches = plan->AwaitedFetches();

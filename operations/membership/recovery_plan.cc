@@ -248,6 +248,7 @@ std::vector<admin::v1::Recovered> RecoveryPlan::Rows(const broker::MemberList& m
     } else {
       continue;  // The group has a majority without the lost nodes.
     }
+    row.set_is_unfinished(is_done && row.result() != "ok" && !row.result().starts_with("lost"));
     if (row.type().empty()) {  // Without a majority, the catalog may lack its latest entries.
       row.set_name(absl::StrCat("group ", id.value()));
       row.set_type("unknown");

@@ -56,8 +56,9 @@ class RecoveryPlanTest : public ::testing::Test {
   static auto Only(uint64_t node) {
     return ElementsAre(Pair(kGroup, ElementsAre(cluster::NodeId(node))));
   }
-  std::vector<admin::v1::Recovered> Rows() const {
-    return plan_.Rows({cluster::NodeId(1), "warren@a", {}}, RecoveryPlan::Stage::kPlanned);
+  std::vector<admin::v1::Recovered> Rows(
+      RecoveryPlan::Stage stage = RecoveryPlan::Stage::kPlanned) const {
+    return plan_.Rows({cluster::NodeId(1), "warren@a", {}}, stage);
   }
 
   RecoveryPlan plan_{
@@ -134,6 +135,8 @@ TEST_F(RecoveryPlanTest, AFailedReplicaIsNoVoter) {
   EXPECT_THAT(plan_.QueuesByNode(), IsEmpty());
   EXPECT_THAT(plan_.AwaitedFetches(), IsEmpty());
   EXPECT_THAT(Rows().at(0).result(), HasSubstr("replica has stopped"));
+  EXPECT_FALSE(Rows().at(0).is_unfinished());
+  EXPECT_TRUE(Rows(RecoveryPlan::Stage::kDone).at(0).is_unfinished());
 }
 
 TEST_F(RecoveryPlanTest, AReplicaOnAnOlderNodeIsNotKnownToVote) {
