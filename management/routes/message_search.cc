@@ -8,6 +8,7 @@
 #include "management/http/reply.h"
 #include "management/route.h"
 #include "management/routes/balance.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::management {
 namespace {
@@ -29,6 +30,7 @@ net::HttpResponse GetFoundMessages(const Context& context, const Request& reques
                      {"routing_key", Text(match.routing_key())}};
     if (match.has_position()) row["position"] = match.position();
     if (match.has_message_id()) row["message_id"] = Text(match.message_id());
+    if (match.has_sections()) row["sections"] = cluster::ParseStoredJson(match.sections());
     matches.push_back(std::move(row));
   }
   json::array unsearched;

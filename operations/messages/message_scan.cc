@@ -22,7 +22,8 @@ absl::StatusOr<bool> MessageScan::Visit(const broker::QueuePointer& queue, Visit
                   .position = each.position,
                   .routing_key = each.content.routing_key,
                   .properties = amqp::PropertiesView::Parse(each.content.properties)
-                                    .value_or(amqp::PropertiesView())});
+                                    .value_or(amqp::PropertiesView()),
+ .stored = each});
   });
 }
 

@@ -20,6 +20,7 @@ struct ScannedMessage {
   std::optional<uint64_t> position;  // From 1, as for `warrenctl peek`. None for "unacked".
   std::string_view routing_key;
   amqp::PropertiesView properties;
+  const StoredMessage& stored;
 };
 
 // One for each request: the limits apply to all its queues together. Borrows the context.

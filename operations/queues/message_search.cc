@@ -8,11 +8,14 @@
 #include "base/status_macros.h"
 #include "operations/messages/message_scan.h"
 #include "operations/queues/queues.h"
+#include <boost/json/serialize.hpp>
+#include "cluster/definitions/table_json.h"
 
 namespace warren::operations {
 namespace {
 
 constexpr int kMatchesMax = 100;
+constexpr size_t kSectionBytesMax = size_t{1} << 20;
 constexpr int kUnsearchedMax = 1000;
 
 struct QueueToSearch {
@@ -63,6 +66,11 @@ void AddMatch(const cluster::Queue& queue, const ScannedMessage& message,
   match.set_state(std::string(message.state));
   if (const auto id = message.properties.message_id()) match.set_message_id(std::string(*id));
   match.set_routing_key(std::string(message.routing_key));
+  if (found->ByteSizeLong() > kSectionBytesMax) return;
+  if (const auto shown = message.stored.ShowSections()) {
+    const auto text = boost::json::serialize(cluster::TableToJson(shown->sections));
+    if (text.size() <= kSectionBytesMax) match.set_sections(text.data(), text.size());
+  }
 }
 
 }  // namespace

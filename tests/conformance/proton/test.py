@@ -553,6 +553,8 @@ def operators_see_the_links_and_redrive_keeps_the_message():
             await_that(lambda: channel.queue_declare(dead, passive=True).method.message_count, "the message is dead")
         peeked = json.loads(warrenctl("peek", dead, "1", "--formatter", "json"))
         expect(peeked["sections"]["properties"]["subject"], "kept")
+        found = json.loads(warrenctl("find_message", "--header", "x-first-death-queue", "--value", name, "--formatter", "json"))
+        expect([json.loads(each["sections"])["properties"]["subject"] for each in found], ["kept"])
         warrenctl("redrive", dead)
         got = receiver(connection, name).receive()
         expect((got.body, got.subject), ({"a": 1}, "kept"))
