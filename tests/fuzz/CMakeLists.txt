@@ -9,6 +9,7 @@ warren_library(
 
 # One line for each target. In every build, ctest runs the corpus of each.
 warren_fuzz(NAME fuzz_amqp10_message SOURCES amqp10_message_fuzz.cc DEPS warren::amqp10_conversion CORPUS tests/fuzz/corpus/amqp10_message)
+warren_fuzz(NAME fuzz_amqp10_proton SOURCES amqp10_proton_fuzz.cc DEPS warren::amqp10 ${CMAKE_DL_LIBS} CORPUS tests/fuzz/corpus/amqp10_proton)
 warren_fuzz(NAME fuzz_amqp10_session SOURCES amqp10_session_fuzz.cc DEPS warren::amqp10_protocol warren::broker_testing CORPUS tests/fuzz/corpus/amqp10_session)
 warren_fuzz(NAME fuzz_amqp10_sql SOURCES amqp10_sql_fuzz.cc DEPS warren::amqp10_filters CORPUS tests/fuzz/corpus/amqp10_sql)
 warren_fuzz(NAME fuzz_amqp_frame SOURCES amqp_frame_fuzz.cc DEPS warren::amqp CORPUS tests/fuzz/corpus/amqp_frame)
