@@ -3,7 +3,7 @@ warren_library(
   NAME links_core
   SOURCES
     supervisor/assignment.cc supervisor/attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
-    supervisor/link_lease.cc supervisor/link_run.cc supervisor/link_runner.cc supervisor/link_set.cc near_limit.cc supervisor/placement.cc return_watch.cc source_consumer.cc
+    supervisor/link_lease.cc supervisor/link_run.cc supervisor/link_runner.cc supervisor/link_set.cc near_limit.cc supervisor/placement.cc supervisor/stored_positions.cc return_watch.cc source_consumer.cc
     stream_position.cc transfer.cc
   DEPS
     warren::amqp_client warren::amqp091 warren::links_amqp10 warren::broker warren::parameters warren::stream
@@ -31,7 +31,7 @@ warren_test(
   EXCEPTIONS
   SOURCES supervisor/assignment_test.cc supervisor/attempts_test.cc endpoint_test.cc supervisor/http_poster_test.cc
     supervisor/link_access_test.cc supervisor/link_runner_test.cc rate_limit_test.cc return_watch_test.cc stream_position_test.cc
-    supervisor/throughput_test.cc transfer_test.cc
+    supervisor/stored_positions_test.cc supervisor/throughput_test.cc transfer_test.cc
   DEPS warren::links warren::links_testing warren::test_support)
 
 warren_add_folders(amqp10)

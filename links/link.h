@@ -91,6 +91,7 @@ struct LinkSpec {
   uint32_t workers = 1;    // The number of links with this definition; see LinkId::worker.
   // If this text changes, a running link is restarted.
   std::string revision{};
+  uint64_t birth = 0;  // If it increases, the link was deleted and defined again.
   // If only `data` changes, the link continues to run and LinkLogic::OnData() is called. Pointers
   // are compared, not contents. May be null.
   std::shared_ptr<const LinkData> data{};

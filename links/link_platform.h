@@ -12,6 +12,7 @@
 #include "base/callback.h"
 #include "base/clock.h"
 #include "base/logging/logger.h"
+#include "cluster/catalog/records/command.h"
 #include "links/endpoint.h"
 #include "links/link.h"
 #include "links/link_logic.h"
@@ -45,6 +46,8 @@ struct LinkPlatform {
   std::function<void(const Target&, amqp::client::Connection::OnOpened)> connect{};
   std::function<std::shared_ptr<Poster>(const HttpServer&)> make_poster{};
 
+  // Submits a command to the catalog, without waiting for it. May be null.
+  std::function<void(cluster::Command)> submit{};
   // Called once when a link has done its work. May be null.
   std::function<void(const LinkSpec&)> finished{};
   // Called when the state of a link has changed, or the link was deleted. May be null.

@@ -10,9 +10,11 @@
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
 #include "base/text/percent_encoding.h"
+#include "base/text/text.h"
 #include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
 #include "cluster/parameters/link_control.h"
+#include "formats/amqp10/sections.h"
 
 namespace warren::links {
 namespace {
@@ -30,6 +32,22 @@ std::optional<int64_t> NumberInHeader(std::string_view encoded_properties, std::
   if (!properties.ok() || !properties->headers()) return std::nullopt;
   const std::optional<amqp::Value> value = properties->headers()->Find(name);
   return value ? value->AsInteger() : std::nullopt;
+}
+
+// The same for both protocols, and with or without sections.
+uint64_t DigestOf(const client::DeliveryView& message, bool may_have_sections) {
+  std::string_view body = message.body;
+  amqp10::Sections sections;
+  if (may_have_sections && broker::HasSections(message.properties) &&
+      amqp10::Sections::Parse(body, &sections, amqp10::kMessageElementsMax) ==
+          amqp10::SectionsFault::kNone) {
+    const bool is_data =
+        sections.body_kind == amqp10::Section::kData && sections.body_sections == 1;
+    body = is_data ? sections.first_body_section.data() : sections.body;
+  }
+  const auto properties = amqp::PropertiesView::Parse(message.properties);
+  return StreamPosition::DigestOf(properties.ok() ? properties->message_id().value_or("") : "",
+                                  body);
 }
 
 int64_t ReturnsOf(const client::DeliveryView& message) {
@@ -69,6 +87,12 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
 
 bool SourceConsumer::KeepsStreamPositions() const {
   return is_warren_ || run_->Supports(End::kSource, broker::kStreamPositionsCapability);
+}
+
+// Versions of Warren without sections cannot rewind.
+bool SourceConsumer::AsksForKnownMessage() const {
+  return !KeepsStreamPositions() || (run_->memory().stream_position.state().is_rewound &&
+                                     run_->Supports(End::kSource, broker::kSectionsCapability));
 }
 
 void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
@@ -243,6 +267,7 @@ void SourceConsumer::Tick() {
   const bool may_wait =
       options_.must_not_cancel && run_->Now() - acknowledged_at_ < kAcknowledgementDelayMax;
   if (EndsQuietly() && !may_wait && !is_changing_) Acknowledge();
+  consuming_ticks_ = is_consuming() ? consuming_ticks_ + 1 : 0;
   const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
   is_stuck_ = is_idle && is_consuming() && !is_changing_ && !tags_.settled.empty() &&
               !options_.must_not_cancel;
@@ -340,6 +365,7 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   }
   if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
+  if ((options_.reads_by_offset || is_probing_ || taken_ == 0) && !NoteOffset(message)) return;
   ++taken_;
   std::string unmarked;  // A publisher may have set the header. Only a consumer gets sections.
   if ((!gets_sections_ || message.consumer_tag.empty()) && broker::HasSections(message.properties))
@@ -351,21 +377,47 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   has_seen_few_returns_ = has_seen_few_returns_ || !sees_many_returns_;
   if (CountsReturns() && returns + 2 >= options_.delivery_limit)
     run_->memory().near_limit.Add(message, RiskOf(returns));
-  if (options_.reads_by_offset || is_probing_ || taken_ == 1) NoteOffset(message);
   events_.delivered(message);
 }
 
-// In a stream, the next consumer must continue after this message.
-void SourceConsumer::NoteOffset(const client::DeliveryView& message) {
+// In a stream, the next consumer must continue after this message. Returns false if the link must
+// not move it.
+bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
   const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
-  if (!offset || *offset < 0 || *offset == INT64_MAX) return;
+  if (!offset || *offset < 0 || *offset == INT64_MAX) return true;
   // If the queue only has a message from a stream, Warren ignores the position.
-  if (!options_.reads_by_offset && KeepsStreamPositions()) BeginPosition();
-  if (options_.reads_by_offset) {
-    run_->memory().stream_position.OnDelivered(message.tag.value(), *offset);
-  } else if (is_probing_) {
-    options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+  if (!options_.reads_by_offset && KeepsStreamPositions()) {
+    BeginPosition();
+    run_->memory().stream_position.OnConsume(run_->WallNow());
   }
+  if (!options_.reads_by_offset) {
+    if (is_probing_) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+    return true;
+  }
+  using Finding = StreamPosition::Finding;
+  StreamPosition& position = run_->memory().stream_position;
+  const StreamPosition::Message delivered{.offset = *offset,
+                                          .digest = DigestOf(message, gets_sections_)};
+  const Finding finding = AsksForKnownMessage() ? position.Check(delivered) : Finding::kNew;
+  if (finding == Finding::kReplaced) {
+    Fail(absl::NotFoundError(absl::StrCat("the stream '", options_.consumer.queue,
+                                          "' was replaced; the link reads the new one")));
+    return false;
+  }
+  if (const auto known = position.Awaited(); known && finding == Finding::kAfterGap) {
+    const int64_t first = known->offset + (known->is_settled ? 1 : 0);
+    ReportGap(first, *offset - first,
+              "retention has removed them; some may not have been messages");
+  }
+  position.OnDelivered(message.tag.value(), delivered);
+  if (finding != Finding::kSettled) return true;
+  position.OnSettled(message.tag.value());
+  if (Acknowledges()) {
+    tags_.settled.Insert(message.tag.value());
+    --granted_;  // It does not count as taken.
+  }
+  events_.changed();
+  return false;
 }
 
 void SourceConsumer::BeginPosition() {
@@ -379,12 +431,25 @@ void SourceConsumer::BeginPosition() {
 
 void SourceConsumer::AddPosition(amqp::Table* arguments) {
   StreamPosition& position = run_->memory().stream_position;
-  const std::optional<amqp::Value> offset = position.OnConsume(run_->WallNow());
-  if (offset && !KeepsStreamPositions()) {
-    arguments->Set(kStreamOffset, *offset);
-  } else if (position.handed_over() && KeepsStreamPositions()) {
-    arguments->Set(broker::kLinkStartArgument, *position.handed_over());
+  if (const auto start = position.FindStartAtWarren(); start && KeepsStreamPositions()) {
+    arguments->Set(broker::kLinkStartArgument, *start);
+    if (position.state().is_rewound) arguments->Set(broker::kLinkRewindArgument, true);
   }
+  // If that is another stream and a shorter one, the broker would deliver nothing.
+  if (position.state().is_elsewhere && !KeepsStreamPositions()) position.ForgetOffsets();
+  const std::optional<amqp::Value> offset = position.OnConsume(run_->WallNow());
+  if (offset && !KeepsStreamPositions()) arguments->Set(kStreamOffset, *offset);
+}
+
+std::string SourceConsumer::StreamProblem() const {
+  constexpr uint32_t kSilentTicksMax = 10;
+  const auto awaited = run_->memory().stream_position.Awaited();
+  if (!awaited || !options_.reads_by_offset || !AsksForKnownMessage() ||
+      consuming_ticks_ < kSilentTicksMax)
+    return "";
+  return absl::StrCat("the stream '", options_.consumer.queue, "' does not deliver the offset ",
+                      awaited->offset,
+                      ", which it had before. If it was replaced, give the link another name");
 }
 
 void SourceConsumer::OnReport(const client::ReturnedView& report) {
@@ -396,11 +461,15 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
   const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
   const int64_t messages =
       NumberInHeader(report.properties, broker::kGapMessagesHeader).value_or(0);
-  if (first < 0 || messages <= 0) return;
+  if (first >= 0 && messages > 0)
+    ReportGap(first, messages, "the messages were lost, removed by retention, or compressed");
+}
+
+void SourceConsumer::ReportGap(int64_t first, int64_t messages, std::string_view why) {
   const uint64_t last = static_cast<uint64_t>(first) + static_cast<uint64_t>(messages) - 1;
-  const std::string gap = absl::StrCat(
-      "skipped the offsets ", first, " to ", last, " of the stream '", options_.consumer.queue,
-      "': the messages were lost, removed by retention, or compressed");
+  const std::string gap =
+      absl::StrCat("skipped the offsets ", first, " to ", last, " of the stream '",
+                   options_.consumer.queue, "': ", base::Text(why));
   // A consumer that starts again before the gap gets the report again.
   if (std::exchange(run_->memory().last_gap, gap) == gap) return;
   run_->counters().skipped += static_cast<uint64_t>(messages);

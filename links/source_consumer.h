@@ -125,6 +125,8 @@ class SourceConsumer {
   }
   // Returns true if the source sends nothing until the one message of a probe is settled.
   bool WaitsForProbe() const { return is_probing_ && MustProbe() && IsFull(); }
+  // Returns why a stream delivers nothing; empty if nothing is wrong.
+  std::string StreamProblem() const;
   bool IsDone() const { return settled_ == options_.messages_max && tags_.settled.empty(); }
   bool IsIdle() const { return gets_.unanswered == 0 && taken_ == settled_; }
   bool IsFull() const { return is_consuming() && taken_ >= granted_; }
@@ -139,6 +141,7 @@ class SourceConsumer {
   }
   NearLimit::Risk RiskOf(int64_t returns) const;
   void BeginPosition();
+  bool AsksForKnownMessage() const;
   void AddPosition(amqp::Table* arguments);
   bool MayCancel() const;
   bool MustProbe() const;
@@ -155,7 +158,8 @@ class SourceConsumer {
   void OnChanged();
   void GetMore();
   void OnDelivery(amqp::client::DeliveryView message);
-  void NoteOffset(const amqp::client::DeliveryView& message);
+  bool NoteOffset(const amqp::client::DeliveryView& message);
+  void ReportGap(int64_t first, int64_t messages, std::string_view why);
   void OnReport(const amqp::client::ReturnedView& report);
   amqp::DeliveryTag OnChannel(uint64_t tag) const {
     return amqp::DeliveryTag(tag - tags_.of_earlier_channels);
@@ -204,6 +208,7 @@ class SourceConsumer {
   uint64_t granted_ = 0;  // The source may have sent this many messages in all.
   uint64_t taken_ = 0;
   uint64_t taken_at_tick_ = 0;
+  uint32_t consuming_ticks_ = 0;
   uint64_t settled_ = 0;
   base::MonotonicTime acknowledged_at_;
 

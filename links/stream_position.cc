@@ -3,68 +3,94 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/routing/stable_hash.h"
 #include "formats/stream/offset_spec.h"
 
 namespace warren::links {
+namespace {
 
-void StreamPosition::Begin(const std::string& stream, const amqp::Value* offset) {
-  if (!unsettled_.empty()) next_ = unsettled_.begin()->second;
-  unsettled_.clear();
+int64_t NextOffset(const StreamPosition::Message& known) {
+  return known.offset + (known.is_settled ? 1 : 0);
+}
+
+}  // namespace
+
+uint64_t StreamPosition::DigestOf(std::string_view id, std::string_view body) {
+  const size_t part = std::min<size_t>(body.size(), 256);
+  const uint64_t head =
+      broker::StableHash(body.substr(0, part), broker::StableHash(id, body.size()));
+  return broker::StableHash(body.substr(body.size() - part), head);
+}
+
+StreamPosition::State StreamPosition::state() const {
+  State state = state_;
+  if (!unsettled_.empty()) state.known = unsettled_.begin()->second;
+  return state;
+}
+
+void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
   const amqp::Value start = offset == nullptr ? amqp::Value("next") : *offset;
-  if (stream == stream_ && start == start_) return;
-  *this = {};
-  stream_ = stream;
+  const uint64_t hash = broker::StableHash(stream, broker::StableHash(start.ToText())) | 1;
+  *this = StreamPosition(hash == state_.stream ? state() : State{.stream = hash});
   start_ = start;
+  state_.depends_on_time = start.AsString() != nullptr && start != amqp::Value("first");
 }
 
-bool StreamPosition::DependsOnTime() const {
-  return start_.AsString() != nullptr && start_ != amqp::Value("first");
-}
-
-std::optional<amqp::Value> StreamPosition::FindResumption() const {
-  constexpr absl::Duration kClockDifferenceMax = absl::Seconds(5);
-  if (next_) return amqp::Value(*next_);
-  if (since_) {
-    const int64_t seconds = absl::ToUnixSeconds(*since_ - kClockDifferenceMax);
-    return amqp::Value(amqp::Timestamp{static_cast<uint64_t>(std::max<int64_t>(seconds, 0))});
+std::optional<amqp::Value> StreamPosition::FindStartInNewStream() const {
+  constexpr int64_t kClockDifferenceMaxSeconds = 5;
+  if (state_.since) {
+    const int64_t seconds = std::max(*state_.since, kClockDifferenceMaxSeconds);
+    return amqp::Value(
+        amqp::Timestamp{static_cast<uint64_t>(seconds - kClockDifferenceMaxSeconds)});
   }
-  if (may_be_new_ && start_.AsInteger()) return amqp::Value("first");
+  if ((state_.may_be_new || state_.known) && start_.AsInteger()) return amqp::Value("first");
   return std::nullopt;
 }
 
 std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
-  if (std::optional<amqp::Value> resumption = FindResumption()) return resumption;
+  if (state_.known)
+    return amqp::Value(has_delivery_ ? NextOffset(*state_.known) : state_.known->offset);
+  if (std::optional<amqp::Value> start = FindStartInNewStream()) return start;
   const auto spec = stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)});
-  if (!spec || !DependsOnTime()) return std::nullopt;
+  if (!spec || !state_.depends_on_time) return std::nullopt;
   const auto* const age = std::get_if<stream::Timestamp>(&*spec);
-  since_ = age == nullptr ? now : absl::FromUnixMillis(age->ms);
+  state_.since = absl::ToUnixSeconds(age == nullptr ? now : absl::FromUnixMillis(age->ms));
   return std::nullopt;
 }
 
-void StreamPosition::OnDelivered(uint64_t tag, int64_t offset) {
-  unsettled_.emplace_hint(unsettled_.end(), tag, offset);
-  next_ = offset + 1;
-  handed_over_.reset();
+StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
+  const std::optional<Message> known = Awaited();
+  if (!known) return Finding::kNew;
+  if (delivered.offset > known->offset)
+    return delivered.offset > NextOffset(*known) ? Finding::kAfterGap : Finding::kNew;
+  if (delivered.offset < known->offset || delivered.digest != known->digest)
+    return Finding::kReplaced;
+  return known->is_settled ? Finding::kSettled : Finding::kNew;
 }
 
-// Other addresses may lead to the same stream. If they do not, Warren begins at its end at the
-// latest, so an offset skips no more than a start at the end.
+void StreamPosition::OnDelivered(uint64_t tag, const Message& delivered) {
+  unsettled_.emplace_hint(unsettled_.end(), tag, delivered);
+  has_delivery_ = true;
+  state_.known = {.offset = delivered.offset, .digest = delivered.digest, .is_settled = true};
+  state_.is_rewound = state_.is_elsewhere = false;
+}
+
 void StreamPosition::OnOtherLogin(bool has_same_server) {
-  if (!unsettled_.empty()) next_ = unsettled_.begin()->second;
-  unsettled_.clear();
-  if (!has_same_server && !DependsOnTime()) {
-    handed_over_.reset();
-  } else if (next_ || !handed_over_) {
-    handed_over_ = FindResumption();
-  }
-  if (!has_same_server) next_.reset();
+  if (!has_same_server && !state_.depends_on_time) ForgetOffsets();  // A new start skips nothing.
+  state_.is_elsewhere = state_.is_elsewhere || !has_same_server;
+  state_.is_rewound = state_.is_rewound || state_.known.has_value();
+}
+
+std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
+  if (state_.is_rewound && state_.known) return amqp::Value(state_.known->offset);
+  const std::optional<amqp::Value> start = FindStartInNewStream();
+  return !start && state_.is_rewound && !state_.depends_on_time ? start_ : start;
 }
 
 void StreamPosition::ForgetOffsets() {
-  may_be_new_ = may_be_new_ || next_.has_value();
-  next_.reset();
+  state_.may_be_new = state_.may_be_new || state_.known.has_value();
+  state_.known.reset();
   unsettled_.clear();
-  handed_over_.reset();
 }
 
 }  // namespace warren::links

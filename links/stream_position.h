@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
+#include <string_view>
 
 #include "absl/time/time.h"
 
@@ -12,40 +12,76 @@
 
 namespace warren::links {
 
+// An attempt asks for a message that it knows: the oldest unsettled one, or else the latest one. If
+// another message has that offset, the stream was replaced.
+//
 // Thread safety: a plain value.
 class StreamPosition {
  public:
+  struct Message {
+    int64_t offset = 0;   // From 0 to INT64_MAX - 1.
+    uint64_t digest = 0;  // See DigestOf().
+    bool is_settled = false;
+    friend bool operator==(const Message&, const Message&) = default;
+  };
+  static uint64_t DigestOf(std::string_view id, std::string_view body);
+
+  // The part that outlasts an attempt.
+  struct State {
+    uint64_t stream = 0;           // A hash of its name and of the definition's x-stream-offset.
+    bool depends_on_time = false;  // The definition's x-stream-offset does.
+    // Where the first consumer began, if that depends on time. In seconds since 1970.
+    std::optional<int64_t> since{};
+    bool may_be_new = false;  // The stream, after ForgetOffsets().
+    std::optional<Message> known{};
+    // Warren may have a position that is missing, or too late. Until the next delivery, like the
+    // next.
+    bool is_rewound = false;
+    bool is_elsewhere = false;  // `known` is from other addresses, which may be the same server.
+    friend bool operator==(const State&, const State&) = default;
+  };
+  StreamPosition() = default;
+  explicit StreamPosition(const State& state) : state_(state) {}
+  State state() const;
+  bool empty() const { return state_ == State{state_.stream, state_.depends_on_time}; }
+
   // Call for each attempt, with the x-stream-offset of the link's definition, if it has one. With
-  // another stream or offset, the link begins anew.
-  void Begin(const std::string& stream, const amqp::Value* offset);
+  // another stream or offset, the link has no position.
+  void Begin(std::string_view stream, const amqp::Value* offset);
   // Returns the x-stream-offset for a consumer that starts now; nullopt for that of the definition.
   std::optional<amqp::Value> OnConsume(absl::Time now);
-  // Requires: tags increase within an attempt, and `offset` is less than INT64_MAX.
-  void OnDelivered(uint64_t tag, int64_t offset);
+
+  // Returns the known message until the attempt has had a delivery.
+  std::optional<Message> Awaited() const { return has_delivery_ ? std::nullopt : state_.known; }
+  enum class Finding : uint8_t {
+    kNew,
+    kSettled,   // The link has moved it before.
+    kAfterGap,  // It is new, but the stream no longer has earlier new messages.
+    kReplaced,  // Call ForgetOffsets(), and begin another attempt.
+  };
+  // Call before OnDelivered() if the consumer has asked for the known message.
+  Finding Check(const Message& delivered) const;
+  void OnDelivered(uint64_t tag, const Message& delivered);  // Tags increase within an attempt.
   void OnSettled(uint64_t tag) { unsettled_.erase(tag); }
   // The stream may have been deleted, and the offsets of its successor begin again. If it was not,
   // messages are repeated.
   void ForgetOffsets();
 
-  // The link has another user or other URIs. At another server, its offsets may mean nothing.
+  // The link has another user or other URIs. Warren stores positions for each user.
   void OnOtherLogin(bool has_same_server);
-
-  // Warren stores positions for each user, so it may lack one after OnOtherLogin(). Returns where
-  // the link should then begin; nullopt after the next delivery.
-  const std::optional<amqp::Value>& handed_over() const { return handed_over_; }
-  bool empty() const { return !next_ && !since_ && !may_be_new_ && !handed_over_; }
+  // The link's cluster may have lost the latest moved messages.
+  void OnRewound() { state_.is_rewound = true; }
+  // Returns where the link begins if it is rewound, or if Warren has no position for it; nullopt
+  // for the x-stream-offset of the definition. A missing position means that the stream is new.
+  std::optional<amqp::Value> FindStartAtWarren() const;
 
  private:
-  bool DependsOnTime() const;  // `start_` does.
-  std::optional<amqp::Value> FindResumption() const;
+  std::optional<amqp::Value> FindStartInNewStream() const;
 
-  std::string stream_;
+  State state_;  // Its `known` is the latest message, and counts as settled.
   amqp::Value start_;
-  std::optional<absl::Time> since_;  // Where the first consumer began, if `start_` depends on time.
-  bool may_be_new_ = false;          // The stream, after ForgetOffsets().
-  std::optional<amqp::Value> handed_over_;
-  std::optional<int64_t> next_;
-  std::map<uint64_t, int64_t> unsettled_;  // Offsets by delivery tag.
+  bool has_delivery_ = false;
+  std::map<uint64_t, Message> unsettled_;  // By delivery tag.
 };
 
 }  // namespace warren::links

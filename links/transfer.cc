@@ -319,6 +319,7 @@ std::vector<client::BindingSpec> Transfer::TakeRemovedBindings() {
 // ---- Status -------------------------------------------------------------------------------------
 
 std::string Transfer::Problem() const {
+  if (std::string problem = source_.StreamProblem(); !problem.empty()) return problem;
   std::string text = isolated_.Problem();
   if (text.empty()) text = sink_->Problem();
   if (!text.empty()) text = absl::StrCat("destination ", run_->Uri(End::kDestination), ": ", text);

@@ -192,6 +192,11 @@ void ShovelLogic::SetLimitAndStart(const Reply& queue) {
     messages_max_ = after.messages - std::min<uint64_t>(after.messages, taken);
   }
   if (after.kind != DeleteAfter::Kind::kQueueLength) return StartTransfer(queue);
+  if (keys_.ReadsStream() && !run_->Supports(End::kSource, broker::kLinksCapability)) {
+    return run_->Fail(absl::FailedPreconditionError(
+        "src-delete-after cannot be queue-length, because the source does not count the latest "
+        "messages of a stream; give a number instead"));
+  }
   if (run_->Supports(End::kSource, broker::kLinksCapability)) {
     return ReclaimAndCount(run_, Consumer(), [this, queue](std::optional<uint64_t> length) {
       // At an older version of Warren, `length` can lack a message that is being delivered.
@@ -224,9 +229,7 @@ links::Transfer::Options ShovelLogic::TransferOptions() const {
   using WhenEmpty = links::Transfer::WhenEmpty;
   links::Transfer::Options options;
   options.source.consumer = Consumer();
-  const boost::json::value* const type = keys_.source.queue_arguments.if_contains("x-queue-type");
-  options.source.reads_by_offset = keys_.consumer_arguments.contains("x-stream-offset") ||
-                                   (type != nullptr && *type == "stream");
+  options.source.reads_by_offset = keys_.ReadsStream();
   options.source.prefetch = keys_.prefetch;
   options.source.delivery_limit = keys_.delivery_limit;
   options.source.has_siblings = keys_.workers > 1;
@@ -325,12 +328,8 @@ void ShovelLogic::WarnOfStream(bool has_offsets) {
   if (!warning_.empty() || !(reads_by_offset || has_offsets)) return;
   if (keys_.workers > 1) {
     warning_ = "workers cannot share a stream: each one moves all its messages";
-  } else if (source.KeepsStreamPositions()) {
+  } else if (source.KeepsStreamPositions() || reads_by_offset) {
     return;
-  } else if (reads_by_offset) {
-    warning_ =
-        "the source keeps no position in its stream: if the shovel moves to another node, or its "
-        "node restarts, it begins at its x-stream-offset again";
   } else {
     warning_ =
         "if the source is a stream, add x-stream-offset to src-consumer-args; otherwise the shovel "

@@ -102,6 +102,8 @@ std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
       shovel.keys = *std::move(keys);
       shovel.user = parameter.user;
       AddLinks(shovel, RevisionOf(parameter), &specs);
+      for (links::LinkSpec& spec : std::span(specs).last(shovel.keys.workers))
+        spec.birth = vhost.BirthOf(parameter);
     });
   });
   return specs;

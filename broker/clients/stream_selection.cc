@@ -62,6 +62,8 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
     if (const amqp::Value* const instead = arguments.Find(kLinkStartArgument)) {
       selection.start =
           stream::OffsetSpecOf(instead, {absl::ToUnixMillis(platform.wall_now())}).value_or(*start);
+      const amqp::Value* const rewind = arguments.Find(kLinkRewindArgument);
+      selection.is_rewound = rewind != nullptr && rewind->AsBool().value_or(false);
     }
     const amqp::Value* const family = arguments.Find(kLinkFamilyArgument);
     if (family != nullptr && family->AsString() != nullptr)

@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/catalog/records/limits.h"
 #include "cluster/catalog/records/site.h"
 
@@ -249,9 +250,11 @@ class EventBuilder {
   }
   void On(const cluster::GlobalParameterPut& change) {
     if (change.parameter->name == cluster::kLastBackupParameter) return;  // Once a minute.
+    if (change.parameter->name.starts_with(cluster::kLinkPositionParameterPrefix)) return;
     Add("parameter.set", {{"name", change.parameter->name}, {"component", "global"}});
   }
   void On(const cluster::GlobalParameterGone& change) {
+    if (change.parameter->name.starts_with(cluster::kLinkPositionParameterPrefix)) return;
     Add("parameter.cleared", {{"name", change.parameter->name}, {"component", "global"}});
   }
 

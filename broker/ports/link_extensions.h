@@ -29,6 +29,8 @@ inline constexpr std::string_view kLinkFamilyArgument = "x-warren-link-family";
 // Consumer argument, like x-stream-offset: where a link begins if the stream has no position for
 // it. Unlike x-stream-offset, it is no part of the position's name.
 inline constexpr std::string_view kLinkStartArgument = "x-warren-link-start";
+// Consumer argument, true: the link begins at kLinkStartArgument although it has a position.
+inline constexpr std::string_view kLinkRewindArgument = "x-warren-link-rewind";
 
 // Consumer argument, true: the consumer receives no messages. With kLinkArgument, it makes the
 // messages of the link's earlier consumers ready, so that the link can count them.

@@ -55,6 +55,7 @@ struct StreamSelection {
   // A second such name. The consumer stores both, and reads this one if `resume_as` has no
   // position.
   std::string else_resume_as = {};
+  bool is_rewound = false;  // The consumer begins at `start` although a position is stored.
   LinkOwner owner = {};
 };
 

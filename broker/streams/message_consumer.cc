@@ -25,7 +25,7 @@ MessageConsumer::MessageConsumer(Platform platform, QueueConsumer* consumer)
       selection_(consumer->selection() == nullptr ? StreamSelection() : *consumer->selection()),
       subscription_(std::make_unique<Subscription>(platform_.subscriptions,
                                                    static_cast<Listener*>(this), std::nullopt)) {
-  if (selection_.resume_as.empty()) {
+  if (selection_.resume_as.empty() || selection_.is_rewound) {
     StartAt(selection_.start);
   } else {
     ResumeAs(selection_.resume_as);

@@ -41,6 +41,10 @@ class Topology {
   const cluster::TopicPermission* FindTopicPermission(std::string_view user, std::string_view vhost,
                                                       std::string_view exchange) const;
   const cluster::GlobalParameter* FindGlobalParameter(std::string_view name) const;
+  template <typename Visit>
+  void ForEachGlobalParameter(Visit visit) const {
+    global_.ForEach([&](const std::string&, const auto& parameter) { visit(*parameter); });
+  }
   const cluster::MemberRecord* FindMember(cluster::NodeId node) const;
   const cluster::ClusterSettings& settings() const { return settings_; }
 

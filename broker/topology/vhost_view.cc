@@ -42,8 +42,15 @@ const cluster::Parameter* VhostView::FindParameter(std::string_view component,
                                                    std::string_view name) const {
   const Parameters* parameters = parameters_.Find(component);
   if (parameters == nullptr) return nullptr;
-  const std::shared_ptr<const cluster::Parameter>* parameter = parameters->Find(name);
-  return parameter == nullptr ? nullptr : parameter->get();
+  const StoredParameter* const parameter = parameters->Find(name);
+  return parameter == nullptr ? nullptr : parameter->record.get();
+}
+
+uint64_t VhostView::BirthOf(const cluster::Parameter& parameter) const {
+  const Parameters* const parameters = parameters_.Find(parameter.component);
+  const StoredParameter* const found =
+      parameters == nullptr ? nullptr : parameters->Find(parameter.name);
+  return found == nullptr ? 0 : found->birth;
 }
 
 amqp::Table VhostView::EffectivePolicy(const cluster::Queue& queue) const {
@@ -156,13 +163,17 @@ void VhostView::Apply(const cluster::PolicyGone& change) {
 }
 
 void VhostView::Apply(const cluster::ParameterPut& change) {
-  parameters_.Edit(change.parameter->component).Edit(change.parameter->name) = change.parameter;
+  StoredParameter& stored =
+      parameters_.Edit(change.parameter->component).Edit(change.parameter->name);
+  if (stored.record == nullptr) stored.birth = deleted_parameters_;
+  stored.record = change.parameter;
 }
 
 void VhostView::Apply(const cluster::ParameterGone& change) {
   if (parameters_.Find(change.parameter->component) == nullptr) return;
   Parameters& rest = parameters_.Edit(change.parameter->component);
   rest.Erase(change.parameter->name);
+  ++deleted_parameters_;
   if (rest.empty()) parameters_.Erase(change.parameter->component);
 }
 

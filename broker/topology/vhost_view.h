@@ -64,6 +64,10 @@ class VhostView {
   // A parameter of an extension; see cluster::Parameter.
   const cluster::Parameter* FindParameter(std::string_view component, std::string_view name) const;
 
+  // Returns a number that increases if the parameter is deleted and set again, and otherwise does
+  // not. It differs between nodes.
+  uint64_t BirthOf(const cluster::Parameter& parameter) const;
+
   // Returns the merged definition of the queue's policies.
   amqp::Table EffectivePolicy(const cluster::Queue& queue) const;
 
@@ -84,7 +88,8 @@ class VhostView {
   void ForEachParameter(std::string_view component, Visit visit) const {
     const Parameters* parameters = parameters_.Find(component);
     if (parameters == nullptr) return;
-    parameters->ForEach([&](const std::string&, const auto& parameter) { visit(*parameter); });
+    parameters->ForEach(
+        [&](const std::string&, const auto& parameter) { visit(*parameter.record); });
   }
   template <typename Visit>  // const cluster::Policy&
   void ForEachPolicy(cluster::PolicyKind kind, Visit visit) const {
@@ -105,7 +110,11 @@ class VhostView {
     uint32_t next = 0;
     base::PersistentMap<uint32_t, uint8_t> free;
   };
-  using Parameters = base::PersistentMap<std::string, std::shared_ptr<const cluster::Parameter>>;
+  struct StoredParameter {
+    std::shared_ptr<const cluster::Parameter> record;
+    uint64_t birth = 0;
+  };
+  using Parameters = base::PersistentMap<std::string, StoredParameter>;
   using Policies = base::PersistentMap<std::string, std::shared_ptr<const cluster::Policy>>;
 
   void Put(std::shared_ptr<const cluster::Vhost> record);
@@ -147,6 +156,7 @@ class VhostView {
   Slots free_queue_slots_;
   Slots free_exchange_slots_;
   base::PersistentMap<std::string, Parameters> parameters_;  // By component.
+  uint64_t deleted_parameters_ = 0;
   Policies policies_;
   Policies operator_policies_;
   std::vector<uint32_t> unsealed_;  // Slots of exchanges whose bindings have changed.

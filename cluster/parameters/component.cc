@@ -99,6 +99,15 @@ ParameterCheck CheckNewParameter(std::string_view vhost, std::string_view compon
         "Cannot specify 'workers' and 'src-delete-after-duration': the first worker that ends "
         "would end the others, which may have messages that they cannot return");
   }
+  const boost::json::value* const offset = keys.consumer_arguments.if_contains("x-stream-offset");
+  if (offset != nullptr && !offset->is_string() && !offset->is_int64()) {
+    check.errors.emplace_back(
+        "'x-stream-offset' must be first, last, next, an offset, or an age such as 1h");
+  }
+  if (keys.workers > 1 && keys.ReadsStream()) {
+    check.errors.emplace_back(
+        "Cannot specify 'workers' for a stream: each worker would move all its messages");
+  }
   return check;
 }
 

@@ -77,6 +77,12 @@ struct ShovelKeys {
   amqp10::Edits edits;                     // The same for AMQP 1.0.
   bool adds_forward_headers = false;
   bool adds_timestamp_header = false;
+
+  // Returns whether the definition shows that the source is a stream.
+  bool ReadsStream() const {
+    const boost::json::value* const type = source.queue_arguments.if_contains("x-queue-type");
+    return consumer_arguments.contains("x-stream-offset") || (type != nullptr && *type == "stream");
+  }
 };
 
 // Errors are added to `reader`.

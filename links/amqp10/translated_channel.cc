@@ -306,24 +306,25 @@ void TranslatedChannel::Consume(const amqp::BasicConsume& method) {
   // A link's name must be unique at some brokers, so a generated tag is not used.
   const bool is_named = !method.consumer_tag.starts_with("warren.");
   const std::optional<LinkId> link = client_.Attach(
-      session_,
-      {.name = std::string(is_named ? method.consumer_tag : ""),
-       .address = address,
-       .receives = true,
-       .is_settled = method.no_ack,
-       .filters =
-           TranslateArguments(method.arguments,
-                              {{"x-stream-offset", "rabbitmq:stream-offset-spec"},
-                               {"x-stream-filter", "rabbitmq:stream-filter"},
-                               {"x-stream-match-unfiltered", "rabbitmq:stream-match-unfiltered"},
-                               {"x-sql-filter", "amqp:sql-filter"}},
-                              true),
-       .properties = TranslateArguments(method.arguments,
-                                        {{"x-priority", "rabbitmq:priority"},
-                                         {broker::kLinkArgument, broker::kLinkArgument},
-                                         {broker::kLinkFamilyArgument, broker::kLinkFamilyArgument},
-                                         {broker::kLinkStartArgument, broker::kLinkStartArgument}},
-                                        false)});
+      session_, {.name = std::string(is_named ? method.consumer_tag : ""),
+                 .address = address,
+                 .receives = true,
+                 .is_settled = method.no_ack,
+                 .filters = TranslateArguments(
+                     method.arguments,
+                     {{"x-stream-offset", "rabbitmq:stream-offset-spec"},
+                      {"x-stream-filter", "rabbitmq:stream-filter"},
+                      {"x-stream-match-unfiltered", "rabbitmq:stream-match-unfiltered"},
+                      {"x-sql-filter", "amqp:sql-filter"}},
+                     true),
+                 .properties = TranslateArguments(
+                     method.arguments,
+                     {{"x-priority", "rabbitmq:priority"},
+                      {broker::kLinkArgument, broker::kLinkArgument},
+                      {broker::kLinkFamilyArgument, broker::kLinkFamilyArgument},
+                      {broker::kLinkStartArgument, broker::kLinkStartArgument},
+                      {broker::kLinkRewindArgument, broker::kLinkRewindArgument}},
+                     false)});
   if (!link) return Close(ReplyCode::kResourceError, "the server allows too few links");
   consumers_[link->handle] = {.address = address,
                               .tag = std::string(method.consumer_tag),

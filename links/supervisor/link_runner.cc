@@ -122,6 +122,9 @@ class LinkRunnerImpl final : public LinkRunner,
     return status;
   }
 
+  const StreamPosition& stream_position() const override {
+    return progress_->memory.stream_position;
+  }
   bool HasEnded() const override { return has_ended_; }
 
   // ---- LinkRunOwner

@@ -42,6 +42,7 @@ class LinkRunner {
   virtual void Abandon() = 0;           // Ends a link that lingers, and logs what that costs.
   virtual LinkMemory TakeMemory() = 0;  // Requires: the link has stopped.
   virtual LinkStatus status() const = 0;
+  virtual const StreamPosition& stream_position() const = 0;
   virtual bool HasEnded() const = 0;  // It has done its work, or has given up.
 };
 

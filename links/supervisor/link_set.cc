@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "amqp/uri.h"
 #include "broker/routing/stable_hash.h"
 
 namespace warren::links {
@@ -17,25 +16,6 @@ namespace {
 bool MayInherit(const LinkSpec& next, const Endpoint& old_source) {
   if (!next.destination.moves_to.empty() && next.source.user.empty()) return true;
   return next.source.uris.hash() == old_source.uris.hash() && next.source.vhost == old_source.vhost;
-}
-
-// Returns whether a URI of each one has the same host, port and virtual host.
-bool ShareAServer(const Endpoint& a, const Endpoint& b) {
-  const auto servers_of = [](const Endpoint& endpoint) {
-    std::set<std::string> servers;
-    for (size_t i = 0; i < endpoint.uris.size(); ++i) {
-      const auto uri = amqp::ParseUri(endpoint.uris[i].Reveal());
-      if (!uri.ok()) continue;
-      std::string vhost = uri->vhost.value_or(endpoint.vhost);
-      const auto hostname = uri->parameters.find("hostname");  // Of AMQP 1.0.
-      if (hostname != uri->parameters.end())
-        vhost = hostname->second.substr(hostname->second.starts_with("vhost:") ? 6 : 0);
-      servers.insert(absl::StrCat(uri->host, "\n", uri->PortOrDefault(), "\n", vhost));
-    }
-    return servers;
-  };
-  const std::set<std::string> of_a = servers_of(a);
-  return std::ranges::any_of(servers_of(b), [&](const auto& each) { return of_a.contains(each); });
 }
 
 const LinkSpec* FindSpec(const std::vector<LinkSpec>& sorted, const LinkId& link) {
@@ -73,11 +53,13 @@ LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
     : platform_(std::move(platform)),
       cleanup_platform_(platform_),
       self_(self),
-      assignment_(self, absl::ZeroDuration()) {
+      assignment_(self, absl::ZeroDuration()),
+      positions_(self, platform_.seed) {
   cleanup_platform_.changed = nullptr;  // The old definition has no state any more.
 }
 
-void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
+void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id,
+                     const StoredPositions::Catalog& positions) {
   if (is_stopped_) return;
   if (cluster_id != cluster_id_ && !may_run_) {
     // A standby that is split off must leave the objects of the active site alone.
@@ -113,12 +95,14 @@ void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
     if (!spec.is_node_local && spec.make_logic != nullptr) shared_.push_back(spec.id);
   }
   has_news_ = true;
+  positions_.OnCatalog(positions, specs_);
   ReviewLegacies();
 }
 
 void LinkSet::Update(const Lease& lease) {
   if (is_stopped_) return;
   assignment_.SetHandover(lease.handover);
+  if (lease.nodes.empty()) positions_.OnLeaseLost();
   if (!lease.nodes.empty())
     has_peers_ =
         std::ranges::any_of(lease.nodes, [this](const auto node) { return node != self_; });
@@ -136,6 +120,16 @@ void LinkSet::Update(const Lease& lease) {
     StartMissing();
   }
   UpdateCleanups();
+  for (const auto& [id, runner] : runners_)
+    positions_.Note(runner->spec(), runner->stream_position().state(),
+                    StoredPositions::Moment::kRunning);
+  WritePositions();
+}
+
+void LinkSet::WritePositions() {
+  if (platform_.submit == nullptr) return;
+  for (cluster::Command& command : positions_.TakeWrites(platform_.clock->Now()))
+    platform_.submit(std::move(command));
 }
 
 const LinkSpec* LinkSet::Find(const LinkId& link) const { return FindSpec(specs_, link); }
@@ -150,9 +144,9 @@ void LinkSet::StopOutdated() {
   std::erase_if(runners_, [&](const auto& each) {
     const std::shared_ptr<LinkRunner>& runner = each.second;
     const LinkSpec* const spec = Find(each.first);
-    const bool stays = spec != nullptr && MayRun(*spec) &&
-                       spec->revision == runner->spec().revision &&
-                       IdentityOf(*spec) == runner->spec().identity;
+    const bool stays =
+        spec != nullptr && MayRun(*spec) && spec->revision == runner->spec().revision &&
+        spec->birth <= runner->spec().birth && IdentityOf(*spec) == runner->spec().identity;
     if (stays && spec->data != runner->spec().data) runner->SetData(spec->data);
     if (!stays) outdated.push_back(runner);
     return !stays;
@@ -180,8 +174,9 @@ void LinkSet::StartMissing() {
   for (const LinkSpec& spec : specs_) {
     if (!MayRun(spec) || runners_.contains(spec.id) || waiting.contains(spec.id)) continue;
     auto legacy = legacies_.extract(spec.id);
-    runners_[spec.id] =
-        Start(&platform_, spec, legacy ? std::move(legacy.mapped().memory) : LinkMemory());
+    LinkMemory memory = legacy ? std::move(legacy.mapped().memory) : LinkMemory();
+    memory.stream_position = positions_.Load(spec);
+    runners_[spec.id] = Start(&platform_, spec, std::move(memory));
   }
 }
 
@@ -228,6 +223,9 @@ void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
   const auto entry = stopping_.emplace(runner->spec().id, runner);
   runner->Stop([this, runner, entry] {
     stopping_.erase(entry);
+    positions_.Note(runner->spec(), runner->stream_position().state(),
+                    StoredPositions::Moment::kStopped);
+    WritePositions();
     Keep(runner->spec().id, {runner->spec().source, runner->TakeMemory()});
     if (!is_stopped_) return StartMissing();
     if (stopping_.empty()) std::exchange(all_stopped_, nullptr)();
@@ -236,24 +234,16 @@ void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
 
 void LinkSet::Keep(LinkId link, Legacy legacy) {
   LinkMemory& memory = legacy.memory;
-  if (memory.near_limit.empty() && !memory.has_failed && memory.stream_position.empty()) return;
+  if (memory.near_limit.empty() && !memory.has_failed) return;
   memory.last_gap.clear();
   const bool has_only_copies = memory.near_limit.dropped() > 0;
   if (has_only_copies && Find(link) == nullptr) link.worker = 0;  // It may have fewer workers now.
   const LinkSpec* const next = Find(link);
   if (next == nullptr || !MayInherit(*next, legacy.source)) {
-    memory.near_limit.Discard(
+    return memory.near_limit.Discard(
         platform_.log.With(
             {{"component", link.component}, {"vhost", link.vhost}, {"link", link.name}}),
         is_stopped_ ? "the node stops" : "the link was deleted, or has another source");
-    if (next == nullptr || memory.stream_position.empty()) return;
-    // An offset reveals no message, so it may outlast a change of the credentials.
-    StreamPosition position = std::move(memory.stream_position);
-    position.OnOtherLogin(ShareAServer(next->source, legacy.source));
-    legacy = {.source = next->source, .memory = {}};
-    memory.stream_position = std::move(position);
-  } else if (next->source.user != legacy.source.user) {
-    memory.stream_position.OnOtherLogin(/*has_same_server=*/true);
   }
   if (const auto earlier = legacies_.find(link); earlier != legacies_.end()) {
     earlier->second.memory.near_limit.Append(std::move(memory.near_limit));
@@ -313,7 +303,10 @@ std::vector<LinkStatus> LinkSet::List() const {
     if (lingering.contains(spec.id)) continue;
     const uint64_t copies = CountLeftCopies(spec.id);
     if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
-      list.push_back(runner->second->status());
+      LinkStatus& status = list.emplace_back(runner->second->status());
+      if (status.state == LinkState::kRunning && platform_.submit != nullptr &&
+          positions_.LacksStart(spec, runner->second->stream_position().state()))
+        status.state = LinkState::kStarting;
     } else if (assignment_.Owns(spec.id) || copies > 0) {
       // The link waits for its handover or its previous run, or has left copies on this node.
       LinkStatus& status = list.emplace_back();

@@ -14,6 +14,7 @@
 #include "links/link_platform.h"
 #include "links/supervisor/assignment.h"
 #include "links/supervisor/link_runner.h"
+#include "links/supervisor/stored_positions.h"
 
 namespace warren::links {
 
@@ -31,7 +32,8 @@ class LinkSet {
   LinkSet& operator=(const LinkSet&) = delete;
 
   // `specs`: all links of the cluster and of this node. They take effect with the next Update().
-  void Define(std::vector<LinkSpec> specs, std::string cluster_id);
+  void Define(std::vector<LinkSpec> specs, std::string cluster_id,
+              const StoredPositions::Catalog& positions = {});
   struct Lease {
     bool may_run = false;                         // This node serves clients and has a majority.
     std::vector<replication::NodeId> nodes{};     // LinkLease::Nodes()
@@ -40,7 +42,7 @@ class LinkSet {
   };
   // Call after each change, and every LinkLease::kRenewInterval unless IsIdle().
   void Update(const Lease& lease);
-  bool IsIdle() const { return specs_.empty() && cleanups_.empty(); }
+  bool IsIdle() const { return specs_.empty() && cleanups_.empty() && positions_.IsIdle(); }
   bool NeedsLease() const { return may_run_ && !shared_.empty(); }
   // Calls `stopped` when all connections are closed. No link starts afterwards.
   void StopAll(base::Callback<void()> stopped);
@@ -76,12 +78,14 @@ class LinkSet {
   void Stop(const std::shared_ptr<LinkRunner>& runner);
   void Keep(LinkId link, Legacy legacy);
   void ReviewLegacies();
+  void WritePositions();
   uint64_t CountLeftCopies(const LinkId& link) const;
 
   const LinkPlatform platform_;
   LinkPlatform cleanup_platform_;
   const replication::NodeId self_;
   Assignment assignment_;
+  StoredPositions positions_;
   std::vector<LinkSpec> specs_;  // Sorted.
   std::vector<LinkId> shared_;   // The links that are distributed over the nodes.
   std::string cluster_id_;

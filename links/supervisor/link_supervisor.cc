@@ -22,6 +22,7 @@
 
 #include "base/status_macros.h"
 #include "base/threads/notification.h"
+#include "base/threads/poll.h"
 #include "base/threads/thread_name.h"
 #include "base/threads/timed_wait.h"
 #include "broker/settings/cluster_name.h"
@@ -166,6 +167,9 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     watcher_thread_.join();
     StopAll();
     HandleFinished();
+    // Without the last positions, links repeat messages of streams.
+    base::PollUntil({.within = kCloseTimeout * 2, .every = absl::Milliseconds(5)},
+                    [this] { return *submitted_ == 0; });
   }
 
   void SetServing(bool serves) override {
@@ -217,6 +221,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
                 [this](const HttpServer& to) {
                   return std::make_shared<HttpPoster>(&context_, &http_, to);
                 },
+            .submit = [this](cluster::Command command) { Submit(std::move(command)); },
             .finished = [this](const LinkSpec& link) { AddFinished(link); },
             .changed = platform_.changed};
   }
@@ -281,10 +286,12 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     for (LinkProvider* const provider : providers_) {
       for (LinkSpec& spec : provider->List(topology)) specs.push_back(std::move(spec));
     }
-    asio::post(context_, [this, specs = std::move(specs), id = broker::ClusterIdOfLinks(*topology),
+    StoredPositions::Catalog positions = StoredPositions::Catalog::Of(*topology);
+    asio::post(context_, [this, specs = std::move(specs), positions = std::move(positions),
+                          id = broker::ClusterIdOfLinks(*topology),
                           is_active = topology->site().ServesClients()]() mutable {
       has_definitions_of_active_site_ = is_active;
-      links_.Define(std::move(specs), std::move(id));
+      links_.Define(std::move(specs), std::move(id), positions);
       Select();
     });
   }
@@ -314,6 +321,14 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   }
 
   // ---- The links' thread
+
+  // The caller repeats a command that has no effect.
+  void Submit(cluster::Command command) {
+    if (!has_definitions_of_active_site_ || !platform_.broker->node().HoldsLease()) return;
+    ++*submitted_;
+    platform_.broker->core().catalog().Submit(
+        0, std::move(command), [submitted = submitted_](const cluster::Outcome&) { --*submitted; });
+  }
 
   void Beat() {
     platform_.beat();
@@ -370,6 +385,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   const Platform platform_;
   const std::vector<LinkProvider*> providers_;
+  // Commands without an answer.
+  const std::shared_ptr<std::atomic<size_t>> submitted_ = std::make_shared<std::atomic<size_t>>();
 
   // ---- The watcher's thread
   std::optional<uint64_t> seen_version_;

@@ -11,6 +11,7 @@
 
 #include "broker/messages/message_position.h"
 #include "broker/settings/cluster_name.h"
+#include "cluster/catalog/records/federation_name.h"
 #include "cluster/definitions/import.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
@@ -219,7 +220,8 @@ HttpResponse DeleteGlobalParameter(const Context& context, const Request& reques
 }  // namespace
 
 bool IsHiddenParameter(const Request& request, std::string_view name) {
-  return cluster::BelongsToMigration(name) && !request.IsAdministrator();
+  return !request.IsAdministrator() && (cluster::BelongsToMigration(name) ||
+                                        name.starts_with(cluster::kLinkPositionParameterPrefix));
 }
 
 json::object ParameterRow(const cluster::Parameter& parameter) {

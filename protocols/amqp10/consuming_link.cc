@@ -68,7 +68,8 @@ void ConsumingLink::Consume(const std::string& queue) {
         value != nullptr && !is_for_stream)
       set.arguments.Set(argument, *value);
   }
-  for (const std::string_view name : {kLinkArgument, kLinkFamilyArgument, kLinkStartArgument}) {
+  for (const std::string_view name :
+       {kLinkArgument, kLinkFamilyArgument, kLinkStartArgument, kLinkRewindArgument}) {
     if (const amqp::Value* const value = properties.Find(name); value != nullptr && is_for_stream)
       set.arguments.Set(name, *value);
   }

@@ -144,8 +144,23 @@ class PairTest(Amqp10Test):
             await_that(lambda: re.search(r"warren-link-\w+\s+1\b", self.far.ctl("list_stream_tracking", name)), "it is acknowledged")
             self.shovel(f"amqp://ann:wrong@127.0.0.1:{self.far.port}", self.far.uri, name, **keys)
             self.await_status(name, state="terminated")
+            self.home.restart()
             self.publish(self.far, name, [*numbers(3), LAST])
             self.shovel(f"amqp://ann:secret@localhost:{self.far.port}", self.far.uri, name, **keys)
+            self.assertEqual(self.bodies(self.far, "out"), numbers(3))
+
+    def test_a_shovel_reads_a_stream_that_was_replaced_during_a_pause(self):
+        for name, keys in (("a", {"src_queue": "a"}), ("b", FROM | {"src_address": "/queues/b"})):
+            self.queue(self.far.default_client, name, queue_type="stream")
+            self.shovel(self.far.uri, self.far.uri, name, **keys)
+            await_that(lambda: "warren-link" in self.far.ctl("list_stream_tracking", name), "the shovel reads")
+            self.publish(self.far, name, [LAST])
+            self.assertEqual(self.bodies(self.far, "out"), [])
+            self.home.ctl("pause_shovel", name)
+            self.far.ctl("delete_queue", name)
+            self.queue(self.far.default_client, name, queue_type="stream")
+            self.publish(self.far, name, [*numbers(3), LAST])
+            self.home.ctl("resume_shovel", name)
             self.assertEqual(self.bodies(self.far, "out"), numbers(3))
 
     def test_a_local_shovel_continues_in_a_stream_when_another_user_edits_it(self):
@@ -195,7 +210,7 @@ class RabbitMqTest(Amqp10Test):
     def test_a_shovel_continues_in_a_stream_after_a_failure(self):
         self.home = one_node(self.enterContext, "warren")
         rabbit = start_rabbitmq(self.enterContext, lambda _: {})
-        keys = [{"src_queue": "log0"}]
+        keys = [{"src_queue": "log0", "src_predeclared": True}]  # Otherwise it may declare a classic queue in its place.
         if not rabbit.installation.version.startswith("3."):
             keys.append(FROM | {"src_address": "/queues/log1"})
         for number, each in enumerate(keys):
@@ -212,6 +227,25 @@ class RabbitMqTest(Amqp10Test):
             self.queue(rabbit.client(), f"log{number}", queue_type="stream")
             self.publish(rabbit, f"log{number}", [b"new", LAST])
             self.assertEqual(self.bodies(self.home, "out"), [b"new"])
+
+    def test_a_shovel_continues_in_a_stream_after_the_end_of_its_process(self):
+        self.home = one_node(self.enterContext, "warren")
+        rabbit = start_rabbitmq(self.enterContext, lambda _: {})
+        self.queue(rabbit.client(), "log", queue_type="stream")
+        self.queue(self.home.default_client, "out")
+        self.shovel(rabbit.uri, "amqp://", src_queue="log", src_consumer_args={"x-stream-offset": "next"})
+        self.await_status(state="running")
+        for end in (self.home.kill, self.home.stop):
+            end()
+            self.publish(rabbit, "log", [*numbers(5), LAST])
+            self.home.start()
+            self.assertEqual(self.bodies(self.home, "out"), numbers(5))
+        self.home.stop()
+        rabbit.client().ask("queue.delete", {"queue": "log"})
+        self.queue(rabbit.client(), "log", queue_type="stream")
+        self.publish(rabbit, "log", [*numbers(50), LAST])
+        self.home.start()
+        self.assertEqual(self.bodies(self.home, "out"), numbers(50))
 
     def test_shovels_of_both_brokers_move_messages_in_both_directions(self):
         def shovels(rabbit):

@@ -17,5 +17,7 @@ inline constexpr char kSplitIdPrefix[] = "\"split-";
 inline constexpr char kStaticShovelsPausedParameter[] = "internal_static_shovels_paused";
 // See federation::FormerNames. A standby gets it, but a restore leaves it out.
 inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";
+// See links::StoredPositions. A standby and a restore get these global parameters.
+inline constexpr char kLinkPositionParameterPrefix[] = "internal_link_position_";
 
 }  // namespace warren::cluster

@@ -97,7 +97,8 @@ constexpr char kSourceIdParameter[] = "internal_source_id";
 
 // Returns whether a standby has this global parameter as its source has it.
 bool IsCopied(const std::string& name) {
-  return !IsLocalParameter(name) || name == kStaticShovelsPausedParameter;
+  return !IsLocalParameter(name) || name == kStaticShovelsPausedParameter ||
+         name.starts_with(kLinkPositionParameterPrefix);
 }
 
 // Returns nothing for a global parameter that is not sent.

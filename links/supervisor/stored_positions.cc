@@ -1,0 +1,264 @@
+#include "links/supervisor/stored_positions.h"
+
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "amqp/uri.h"
+#include "broker/messages/message_position.h"
+#include "broker/routing/stable_hash.h"
+#include "broker/settings/cluster_name.h"
+#include "cluster/access/fingerprint.h"
+#include "cluster/catalog/records/federation_name.h"
+#include "cluster/parameters/json_text.h"
+
+namespace warren::links {
+namespace {
+
+constexpr absl::Duration kWriteInterval = absl::Seconds(5);
+
+// The number of a node follows.
+std::string PrefixOfPosition(const LinkId& id) {
+  // No user can choose a name that has the position of another vhost's link.
+  const uint64_t hash =
+      cluster::Fingerprint(id.vhost, absl::StrCat(id.component, " ", id.worker, " ", id.name));
+  return absl::StrCat(cluster::kLinkPositionParameterPrefix, absl::Hex(hash, absl::kZeroPad16),
+                      "_");
+}
+
+std::string WithoutNode(const std::string& name) { return name.substr(0, name.rfind('_') + 1); }
+
+std::optional<uint64_t> UnsignedOf(const boost::json::value* value) {
+  if (value != nullptr && value->is_uint64()) return value->get_uint64();
+  if (value == nullptr || !value->is_int64() || value->get_int64() < 0) return std::nullopt;
+  return static_cast<uint64_t>(value->get_int64());
+}
+
+// Returns true unless the link has only advanced.
+bool DiffersInKind(StreamPosition::State before, const StreamPosition::State& now) {
+  if (before.known && now.known && before.known->offset <= now.known->offset)
+    before.known = now.known;
+  return before != now;
+}
+
+}  // namespace
+
+StoredPositions::Catalog StoredPositions::Catalog::Of(const broker::Topology& topology) {
+  Catalog catalog;
+  topology.ForEachGlobalParameter([&catalog](const cluster::GlobalParameter& each) {
+    if (each.name.starts_with(cluster::kLinkPositionParameterPrefix))
+      catalog.parameters.emplace(each.name, each.value_json);
+  });
+  for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
+    if (const cluster::GlobalParameter* const found = topology.FindGlobalParameter(name))
+      catalog.history = broker::StableHash(found->value_json, catalog.history);
+  }
+  return catalog;
+}
+
+StoredPositions::Record StoredPositions::RecordFor(const Endpoint& source) {
+  Record record{.login = broker::StableHash(source.user)};
+  for (size_t i = 0; i < source.uris.size(); ++i) {
+    const auto uri = amqp::ParseUri(source.uris[i].Reveal());
+    if (!uri.ok()) continue;
+    // A token can name another user. So few bits do not help to guess a password.
+    const uint64_t password =
+        uri->password ? broker::StableHash(uri->password->Reveal()) % 4096 : 0;
+    record.login = broker::StableHash(uri->ToText(), record.login + password);
+    std::string vhost = uri->vhost.value_or(source.vhost);
+    const auto hostname = uri->parameters.find("hostname");  // Of AMQP 1.0.
+    if (hostname != uri->parameters.end())
+      vhost = hostname->second.substr(hostname->second.starts_with("vhost:") ? 6 : 0);
+    record.servers.insert(
+        broker::StableHash(absl::StrCat(uri->host, "\n", uri->PortOrDefault(), "\n", vhost)));
+  }
+  return record;
+}
+
+std::string StoredPositions::Encode(const Record& record) {
+  const StreamPosition::State& state = record.state;
+  boost::json::object fields{
+      {"life", record.life},
+      {"revision", record.revision},
+      {"history", record.history},
+      {"login", record.login},
+      {"servers", boost::json::array(record.servers.begin(), record.servers.end())},
+      {"stream", state.stream}};
+  if (state.depends_on_time) fields["depends_on_time"] = true;
+  if (state.since) fields["since"] = std::max<int64_t>(*state.since, 0);
+  if (state.may_be_new) fields["may_be_new"] = true;
+  if (state.is_rewound) fields["is_rewound"] = true;
+  if (state.is_elsewhere) fields["is_elsewhere"] = true;
+  if (state.known) {
+    fields["offset"] = state.known->offset;
+    fields["digest"] = state.known->digest;
+    if (state.known->is_settled) fields["is_settled"] = true;
+  }
+  const auto text = boost::json::serialize(fields);
+  return {text.data(), text.size()};
+}
+
+std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string& json) {
+  const boost::json::value value = cluster::ParseStoredJson(json);
+  if (!value.is_object()) return std::nullopt;
+  const boost::json::object& fields = value.get_object();
+  const auto hash = [&fields](const char* name) {
+    return UnsignedOf(fields.if_contains(name)).value_or(0);
+  };
+  const auto number = [&fields](const char* name) -> std::optional<int64_t> {
+    const std::optional<uint64_t> found = UnsignedOf(fields.if_contains(name));
+    if (!found || *found >= INT64_MAX) return std::nullopt;
+    return static_cast<int64_t>(*found);
+  };
+  Record record{.life = hash("life"),
+                .revision = static_cast<uint64_t>(number("revision").value_or(0)),
+                .history = hash("history"),
+                .login = hash("login"),
+                .state = {.stream = hash("stream"),
+                          .depends_on_time = fields.contains("depends_on_time"),
+                          .since = number("since"),
+                          .may_be_new = fields.contains("may_be_new"),
+                          .is_rewound = fields.contains("is_rewound"),
+                          .is_elsewhere = fields.contains("is_elsewhere")}};
+  if (const std::optional<int64_t> offset = number("offset"))
+    record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
+  const boost::json::value* const servers = fields.if_contains("servers");
+  if (servers == nullptr || !servers->is_array()) return std::nullopt;
+  for (const boost::json::value& each : servers->get_array())
+    record.servers.insert(UnsignedOf(&each).value_or(0));
+  return record;
+}
+
+std::string StoredPositions::NameOf(const LinkSpec& spec) const {
+  return absl::StrCat(PrefixOfPosition(spec.id), spec.is_node_local ? self_.value() : 0);
+}
+
+const StoredPositions::Record* StoredPositions::FindLatest(const std::string& name) const {
+  if (const auto own = unwritten_.find(name); own != unwritten_.end()) return &own->second;
+  const auto found = written_.find(name);
+  return found == written_.end() || HasEnded(name, found->second) ? nullptr : &found->second;
+}
+
+// A restore may add a position before its link. So a position without a link is deleted only when
+// this node starts, or sees the deletion of the link.
+void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSpec>& specs) {
+  std::map<std::string, uint64_t> births;
+  for (const LinkSpec& spec : specs) births[PrefixOfPosition(spec.id)] = spec.birth;
+  const auto note_deletions = [&](const std::map<std::string, Record>& records) {
+    for (const auto& [name, record] : records) {
+      if (!IsDeleted(name, births)) continue;
+      deleted_[name] = record.life;
+      is_urgent_ = true;
+    }
+  };
+  note_deletions(written_);
+  note_deletions(unwritten_);
+  history_ = catalog.history;
+  written_.clear();
+  for (const auto& [name, json] : catalog.parameters) {
+    if (std::optional<Record> record = Decode(json)) written_.emplace(name, *std::move(record));
+  }
+  if (!births_) note_deletions(written_);
+  births_ = std::move(births);
+  std::erase_if(unwritten_, [this](const auto& each) {
+    const auto& [name, own] = each;
+    const auto found = written_.find(name);
+    return HasEnded(name, own) ||
+           (found != written_.end() && found->second.revision >= own.revision);
+  });
+}
+
+bool StoredPositions::IsDeleted(const std::string& name,
+                                const std::map<std::string, uint64_t>& births) const {
+  if (!name.ends_with("_0") && !name.ends_with(absl::StrCat("_", self_.value()))) return false;
+  const auto link = births.find(WithoutNode(name));
+  if (!births_) return link == births.end();
+  const auto before = births_->find(WithoutNode(name));
+  return before != births_->end() && (link == births.end() || link->second > before->second);
+}
+
+bool StoredPositions::HasEnded(const std::string& name, const Record& record) const {
+  const auto found = deleted_.find(name);
+  return found != deleted_.end() && found->second == record.life;
+}
+
+StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
+  const Record* record = FindLatest(NameOf(spec));
+  // A node that replaces another one, or that of a promoted standby, must not begin at the end.
+  const std::string prefix = PrefixOfPosition(spec.id);
+  for (auto other = written_.lower_bound(prefix);
+       record == nullptr && spec.is_node_local && other != written_.end() &&
+       other->first.starts_with(prefix);
+       ++other) {
+    if (other->second.state.depends_on_time) record = &other->second;
+  }
+  if (record == nullptr) return {};
+  StreamPosition position(record->state);
+  if (record->history != history_) position.OnRewound();
+  const Record now = RecordFor(spec.source);
+  if (now.login != record->login) {
+    position.OnOtherLogin(std::ranges::any_of(
+        now.servers, [record](uint64_t server) { return record->servers.contains(server); }));
+  }
+  return position;
+}
+
+void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& state,
+                           Moment moment) {
+  if (state.stream == 0 || !births_) return;
+  const std::string name = NameOf(spec);
+  if (moment == Moment::kRunning) running_.insert(name);
+  if (moment == Moment::kStopped && running_.erase(name) == 0) return;
+  const auto link = births_->find(WithoutNode(name));
+  if (link == births_->end() || link->second > spec.birth) return;
+  const Record* const latest = FindLatest(name);
+  if (latest == nullptr || latest->state != state) {
+    Record record = RecordFor(spec.source);
+    record.state = state;
+    record.life = latest == nullptr ? rng_.Next() : latest->life;
+    record.history = history_;
+    const auto written = written_.find(name);
+    const Record* const earlier =
+        latest == nullptr && written != written_.end() ? &written->second : latest;
+    record.revision = (earlier == nullptr ? 0 : earlier->revision) + 1;
+    is_urgent_ = is_urgent_ || latest == nullptr || DiffersInKind(latest->state, state);
+    deleted_.erase(name);
+    unwritten_[name] = std::move(record);
+  }
+  is_urgent_ = is_urgent_ || (moment == Moment::kStopped && unwritten_.contains(name));
+}
+
+void StoredPositions::OnLeaseLost() {
+  std::erase_if(running_, [](const std::string& name) { return name.ends_with("_0"); });
+  std::erase_if(unwritten_, [](const auto& each) { return each.first.ends_with("_0"); });
+}
+
+bool StoredPositions::LacksStart(const LinkSpec& spec, const StreamPosition::State& state) const {
+  if (!state.since) return false;
+  const auto found = written_.find(NameOf(spec));
+  return found == written_.end() || found->second.state.stream != state.stream;
+}
+
+std::vector<cluster::Command> StoredPositions::TakeWrites(base::MonotonicTime now) {
+  std::vector<cluster::Command> commands;
+  if (IsIdle() || (!std::exchange(is_urgent_, false) && now < next_write_)) return commands;
+  next_write_ = now + kWriteInterval;
+  std::erase_if(deleted_, [this](const auto& each) {
+    const auto found = written_.find(each.first);
+    return found == written_.end() || !HasEnded(each.first, found->second);
+  });
+  // Another node may have deleted one already, which would fail a batch.
+  for (const auto& [name, life] : deleted_)
+    commands.emplace_back(cluster::DeleteGlobalParameter{name});
+  cluster::Batch batch;
+  for (const auto& [name, record] : unwritten_)
+    batch.steps.emplace_back(cluster::PutGlobalParameter{{name, Encode(record)}});
+  if (!batch.steps.empty()) commands.emplace_back(std::move(batch));
+  return commands;
+}
+
+}  // namespace warren::links

@@ -1,0 +1,164 @@
+#include "links/supervisor/stored_positions.h"
+
+#include <variant>
+
+#include "gtest/gtest.h"
+
+namespace warren::links {
+namespace {
+
+class StoredPositionsTest : public ::testing::Test {
+ protected:
+  using Moment = StoredPositions::Moment;
+
+  StoredPositionsTest() {
+    spec_.id = {.component = "shovel", .vhost = "/", .name = "s"};
+    spec_.source.uris = {base::Secret("amqp://ann:canary@far")};
+    Publish();
+  }
+  static StreamPosition::State At(int64_t offset) {
+    return {.stream = UINT64_MAX,
+            .depends_on_time = true,
+            .since = 1000,
+            .known = {{offset, UINT64_MAX - 1, true}}};
+  }
+  void Publish() {
+    const std::vector<LinkSpec> specs(is_defined_ ? 1 : 0, spec_);
+    for (StoredPositions* const node : {&a_, &b_}) node->OnCatalog(catalog_, specs);
+  }
+  // Executes the commands that are due, and returns their number.
+  size_t Write(StoredPositions& node) {
+    const std::vector<cluster::Command> commands = node.TakeWrites(now_);
+    for (const cluster::Command& command : commands) {
+      if (const auto* const gone = std::get_if<cluster::DeleteGlobalParameter>(&command)) {
+        catalog_.parameters.erase(gone->name);
+        continue;
+      }
+      for (const cluster::Step& step : std::get<cluster::Batch>(command).steps) {
+        const auto& put = std::get<cluster::PutGlobalParameter>(step).parameter;
+        catalog_.parameters[put.name] = put.value_json;
+      }
+    }
+    Publish();
+    return commands.size();
+  }
+
+  LinkSpec spec_;
+  bool is_defined_ = true;
+  StoredPositions::Catalog catalog_;
+  base::MonotonicTime now_;
+  StoredPositions a_{replication::NodeId(1), 7};
+  StoredPositions b_{replication::NodeId(2), 7};
+};
+
+TEST_F(StoredPositionsTest, TheStartAndTheStopAreWrittenAtOnceAndProgressLater) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  EXPECT_TRUE(a_.LacksStart(spec_, At(1)));
+  EXPECT_EQ(Write(a_), 1U);
+  EXPECT_FALSE(a_.LacksStart(spec_, At(1)));
+  a_.Note(spec_, At(2), Moment::kRunning);
+  EXPECT_EQ(Write(a_), 0U);
+  EXPECT_EQ(b_.Load(spec_).state(), At(1));
+  now_ = now_ + absl::Seconds(5);
+  EXPECT_EQ(Write(a_), 1U);
+  a_.Note(spec_, At(3), Moment::kStopped);
+  EXPECT_EQ(Write(a_), 1U);
+  EXPECT_EQ(b_.Load(spec_).state(), At(3));
+  EXPECT_TRUE(a_.IsIdle());
+}
+
+TEST_F(StoredPositionsTest, ALostWriteIsRepeatedUnlessAnotherNodeHasWritten) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  EXPECT_EQ(a_.TakeWrites(now_).size(), 1U);
+  now_ = now_ + absl::Seconds(5);
+  EXPECT_EQ(a_.TakeWrites(now_).size(), 1U);
+  b_.Note(spec_, At(7), Moment::kRunning);
+  Write(b_);
+  EXPECT_TRUE(a_.IsIdle());
+  EXPECT_EQ(a_.Load(spec_).state(), At(7));
+}
+
+TEST_F(StoredPositionsTest, ALinkThatIsDefinedAgainBeginsAnew) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  is_defined_ = false;
+  Publish();
+  a_.Note(spec_, At(2), Moment::kStopped);
+  EXPECT_TRUE(a_.Load(spec_).empty());
+  Write(a_);
+  EXPECT_TRUE(catalog_.parameters.empty());
+}
+
+TEST_F(StoredPositionsTest, ALinkBeginsAnewAlthoughNoVersionOfTheCatalogLackedIt) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  const LinkSpec old = spec_;
+  ++spec_.birth;
+  Publish();
+  a_.Note(old, At(2), Moment::kStopped);
+  EXPECT_TRUE(a_.Load(spec_).empty() && b_.Load(spec_).empty());
+}
+
+TEST_F(StoredPositionsTest, ANodeThatLearnsOfADeletionLateKeepsTheNextPosition) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  ++spec_.birth;
+  a_.OnCatalog(catalog_, {spec_});
+  a_.Note(spec_, At(7), Moment::kRunning);
+  Write(a_);
+  EXPECT_EQ(Write(b_), 0U);
+  EXPECT_EQ(b_.Load(spec_).state(), At(7));
+}
+
+TEST_F(StoredPositionsTest, ANodeThatHasLostItsLeaseWritesNothing) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  for (const int offset : {2, 3, 4}) a_.Note(spec_, At(offset), Moment::kRunning);
+  b_.Note(spec_, {.stream = 7}, Moment::kRunning);
+  Write(b_);
+  a_.OnLeaseLost();
+  a_.Note(spec_, At(5), Moment::kStopped);
+  EXPECT_TRUE(a_.IsIdle());
+  EXPECT_EQ(a_.Load(spec_).state().stream, 7U);
+}
+
+TEST_F(StoredPositionsTest, ALinkIsRewoundWithItsCluster) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  EXPECT_FALSE(b_.Load(spec_).state().is_rewound);
+  ++catalog_.history;
+  Publish();
+  EXPECT_TRUE(b_.Load(spec_).state().is_rewound);
+  EXPECT_EQ(b_.Load(spec_).FindStartAtWarren(), amqp::Value(int64_t{1}));
+}
+
+TEST_F(StoredPositionsTest, AnotherUserGetsThePositionHandedOver) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  EXPECT_EQ(b_.Load(spec_).FindStartAtWarren(), amqp::Value(amqp::Timestamp{995}));
+  spec_.source.uris = {base::Secret("amqp://bob:canary@far")};
+  EXPECT_EQ(b_.Load(spec_).FindStartAtWarren(), amqp::Value(int64_t{1}));
+}
+
+TEST_F(StoredPositionsTest, AStaticShovelOnANewNodeDoesNotBeginAtTheEnd) {
+  spec_.is_node_local = true;
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  EXPECT_EQ(b_.Load(spec_).state(), At(1));
+  b_.Note(spec_, At(9), Moment::kRunning);
+  Write(b_);
+  EXPECT_EQ(a_.Load(spec_).state(), At(1));
+}
+
+TEST_F(StoredPositionsTest, AnInvalidValueIsNoPosition) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  for (const char* const json : {"1", "{}", R"({"servers":[""],"offset":9223372036854775807})"}) {
+    catalog_.parameters.begin()->second = json;
+    Publish();
+    EXPECT_TRUE(b_.Load(spec_).empty()) << json;
+  }
+}
+
+}  // namespace
+}  // namespace warren::links
