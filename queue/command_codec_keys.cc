@@ -25,15 +25,15 @@ static_assert(static_cast<uint8_t>(Verdict::kDeadLetter) == kVerdictBits);
 
 // By verdict.
 constexpr std::array<uint8_t, 10> kBitsOfVerdicts = {0,
-                                                    1,
-                                                    2,
-                                                    3,
-                                                    1 | kIsUndelivered,
-                                                    1 | kHasCredit,
-                                                    2 | kHasCredit,
-                                                    2 | kHasCredit | kIsUndelivered,
-                                                    0 | kIsUndelivered,
-3 | kIsUndelivered};
+                                                     1,
+                                                     2,
+                                                     3,
+                                                     1 | kIsUndelivered,
+                                                     1 | kHasCredit,
+                                                     2 | kHasCredit,
+                                                     2 | kHasCredit | kIsUndelivered,
+                                                     0 | kIsUndelivered,
+                                                     3 | kIsUndelivered};
 
 uint8_t BitsOf(Verdict verdict) {
   WARREN_CHECK(verdict <= Verdict::kDamaged);

@@ -8,8 +8,8 @@
 #include "base/coding.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/ports/group_kinds.h"
-#include "standby/copy_log.h"
 #include "replication/session/queue_replica.h"
+#include "standby/copy_log.h"
 
 namespace warren::broker {
 namespace {
@@ -372,7 +372,8 @@ void FlowSource::ReadMore(std::unique_ptr<CatchUp> work) {
     }
     for (const raft::Entry& entry : *read) {
       if (!work->image->replica.live.Contains(entry.id.index.value())) continue;
-      work->entries.push_back(is_of_queue && entry.payload.empty() ? StandInFor(entry) : ForReader(entry));
+      work->entries.push_back(is_of_queue && entry.payload.empty() ? StandInFor(entry)
+                                                                   : ForReader(entry));
       work->bytes += raft::AccountedBytes(entry);
     }
     work->read_through = read->back().id.index;

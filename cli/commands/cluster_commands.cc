@@ -180,7 +180,8 @@ Command RecoverMajority() {
        .is_harmful = true,
        .columns = {"name", "vhost", "type", "goes_on_at", "result"},
        .if_none = "no queue has lost its majority"},
-      &Recovery::RecoverMajority, nullptr, [unfinished](const Call&, const admin::v1::Recovered& row) {
+      &Recovery::RecoverMajority, nullptr,
+      [unfinished](const Call&, const admin::v1::Recovered& row) {
         *unfinished += row.is_unfinished() ? 1 : 0;
         return true;
       });

@@ -5,10 +5,10 @@
 #include <boost/json/object.hpp>
 #include <utility>
 
+#include "cluster/parameters/json_text.h"
 #include "management/http/reply.h"
 #include "management/route.h"
 #include "management/routes/balance.h"
-#include "cluster/parameters/json_text.h"
 
 namespace warren::management {
 namespace {

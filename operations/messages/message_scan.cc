@@ -18,12 +18,13 @@ absl::StatusOr<bool> MessageScan::Visit(const broker::QueuePointer& queue, Visit
   return StoredMessages::Open(&context_.broker, queue)->Scan(this, [&](const StoredMessage& each) {
     ++scanned_;
     const char* const in_queue = each.position ? "ready" : "unacked";
-    return visit({.state = each.in_stream ? "stream" : in_queue,
-                  .position = each.position,
-                  .routing_key = each.content.routing_key,
-                  .properties = amqp::PropertiesView::Parse(each.content.properties)
-                                    .value_or(amqp::PropertiesView()),
- .stored = each});
+    return visit(
+        {.state = each.in_stream ? "stream" : in_queue,
+         .position = each.position,
+         .routing_key = each.content.routing_key,
+         .properties =
+             amqp::PropertiesView::Parse(each.content.properties).value_or(amqp::PropertiesView()),
+         .stored = each});
   });
 }
 

@@ -158,7 +158,7 @@ std::optional<amqp10::ShownMessage> StoredMessage::ShowSections() const {
     return shown.fits_amqp091 ? std::nullopt : std::optional(std::move(shown));
   }
   const absl::StatusOr<broker::Message> message = broker::Message::Parse(stored);
-  if (!message.ok() || message->envelope().empty()) return std::nullopt;
+  if (!message.ok() || !broker::HasEnvelopeOfSections(message->head())) return std::nullopt;
   return amqp10::ShownMessage::Of(
       broker::ToSections(message->head(), base::BytesChain(message->body())));
 }

@@ -1,15 +1,15 @@
 #include "operations/queues/message_search.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "base/status_macros.h"
+#include "cluster/definitions/table_json.h"
 #include "operations/messages/message_scan.h"
 #include "operations/queues/queues.h"
-#include <boost/json/serialize.hpp>
-#include "cluster/definitions/table_json.h"
 
 namespace warren::operations {
 namespace {

@@ -10,7 +10,9 @@ namespace {
 
 constexpr uint32_t kDamagedMax = 8;  // After this many consecutive refusals the session ends.
 
-bool IsLost(const DeliveredMessage& message) { return message.failed >= DeliveredMessage::kDamaged; }
+bool IsLost(const DeliveredMessage& message) {
+  return message.failed >= DeliveredMessage::kDamaged;
+}
 
 }  // namespace
 

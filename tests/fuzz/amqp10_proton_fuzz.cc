@@ -1,6 +1,6 @@
-// Fuzz target: compares the decoder of AMQP 1.0 with that of Qpid Proton, which it loads at run time.
-// Proton must read what Warren accepts. Both must
-// find the same end, and Warren must read Proton's encoding as the same value.
+// Fuzz target: compares the decoder of AMQP 1.0 with that of Qpid Proton, which it loads at run
+// time. Proton must read what Warren accepts. Both must find the same end, and Warren must read
+// Proton's encoding as the same value.
 #include <dlfcn.h>
 #include <sys/types.h>
 
@@ -42,8 +42,8 @@ struct Proton {
   ssize_t (*encode)(void* data, char* bytes, size_t size) = nullptr;
 };
 
-// Proton refuses a value with several descriptors. Some clients omit the constructor of an empty array,
-// so Warren accepts that.
+// Proton refuses a value with several descriptors. Some clients omit the constructor of an empty
+// array, so Warren accepts that.
 bool IsKnownToProton(const Value& value) {
   if (value.Undescribed().is_described()) return false;
   if (value.type() == Type::kArray && value.elements().AtEnd()) return false;
@@ -57,7 +57,8 @@ bool IsSameValue(const Value& a, const Value& b) {
   if (a.type() != b.type() || a.is_described() != b.is_described()) return false;
   if (a.is_described() && !IsSameValue(a.Descriptor(), b.Descriptor())) return false;
   if (a.AsBool() || a.AsUnsigned() || a.AsSigned())
-    return a.AsBool() == b.AsBool() && a.AsUnsigned() == b.AsUnsigned() && a.AsSigned() == b.AsSigned();
+    return a.AsBool() == b.AsBool() && a.AsUnsigned() == b.AsUnsigned() &&
+           a.AsSigned() == b.AsSigned();
   if (!HasCount(WideCode(a.type()))) return a.data() == b.data();
   Elements of_a = a.elements();
   Elements of_b = b.elements();
