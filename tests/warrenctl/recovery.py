@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import tempfile
 
@@ -280,6 +281,8 @@ class AnnotationTest(WithRecovery):
 
 
 class DamagedSurvivor(WithRecovery):
+    EARLY_SNAPSHOTS = {"warren.storage.segment_size": "5MiB", "warren.storage.segments_kept": 2}
+
     def test_the_cluster_continues_with_a_node_that_cannot_vote(self):
         publish(self.a, "q", b"one", **QUORUM)
         self.nodes.await_votes()
@@ -322,6 +325,101 @@ class DamagedSurvivor(WithRecovery):
         await_that(lambda: "has fetched" in self.c.attempt("recover_majority").stdout, "the replicas are awaited")
         self.assertIn("has lost 1 entries", self.c.ctl("recover_majority", "--for-good"))
         await_that(lambda: messages(self.c).get("q") == 3, "the queue is back")
+
+    def test_damage_to_a_consumed_message_does_not_cost_those_that_the_third_replica_lacks(self):
+        self.use_settings(self.EARLY_SNAPSHOTS)
+        self.order(range(10))
+        self.assertEqual(self.take(self.a, 5), list(range(5)))
+        self.cause_snapshot(self.c)
+        self.c.stop()
+        self.order(range(10, 30))
+        self.restart_with_damage(3, self.a, self.b)
+        await_that(lambda: messages(self.a).get("q"), "the queue is back")
+        self.assertEqual(self.take(self.a, 25), list(range(5, 30)))
+
+    def test_replicas_with_different_snapshots_agree_after_a_loss(self):
+        self.use_settings(self.EARLY_SNAPSHOTS)
+        self.order(range(10))
+        self.cause_snapshot(self.c)
+        self.order(range(10, 20))
+        self.restart_with_damage(3, self.a, self.b, self.c)
+        await_that(lambda: self.a.attempt("recover_majority", "--for-good") and messages(self.a).get("q"), "the queue is back")
+        self.order(range(20, 60))
+        self.assertEqual(self.take(self.a, 40), [number for number in range(41) if number != 3])
+        await_that(lambda: messages(self.a).get("q") == 19, "the acknowledgements are committed")
+        self.nodes.await_votes()
+        (leader,) = (row["Node Name"] for row in self.a.rows("quorum_status", "q") if row["Raft State"] == "leader")
+        self.nodes[leader.split("@")[1]].kill()
+        survivor = self.b if leader == self.a.member else self.a
+        await_that(lambda: messages(survivor).get("q") == 19, "another replica leads")
+        self.assertEqual(self.take(survivor, 19), list(range(41, 60)))
+
+    def test_damage_to_the_latest_message_on_all_nodes_is_reported(self):
+        self.order(range(10))
+        await_that(lambda: self.all_store(b"order 009"), "all have it")
+        for node in self.nodes.values():
+            node.group.process.send_signal(signal.SIGSTOP)
+        for node in self.nodes.values():
+            node.kill()
+            self.damage(node, b"order 009")
+        self.start(self.a, self.b, self.c)
+        await_that(lambda: self.a.attempt("recover_majority", "--for-good") and messages(self.a).get("q"), "the queue is back")
+        self.assertEqual(self.take(self.a, 9), list(range(9)))
+        await_that(lambda: "no replica had them" in self.a.ctl("balance", "q"), "the loss is listed")
+
+    def test_consumers_get_past_a_message_that_is_damaged_on_all_running_nodes(self):
+        self.use_settings({"warren.storage.memory": "1MiB"})
+        self.order(range(200), size=90_000)
+        await_that(lambda: self.all_store(b"order 199"), "all have it")
+        for node in self.nodes.values():
+            self.damage(node, b"order 005")
+        self.assertEqual(self.take(self.a, 199), [number for number in range(200) if number != 5])
+
+    def test_a_replica_does_not_replay_the_replacement_of_a_lost_entry(self):
+        self.use_settings({"warren.storage.memory": "1MiB"})
+        self.order(range(3))
+        self.c.stop()
+        self.order(range(3, 60), size=90_000)
+        for node in (self.a, self.b):
+            self.damage(node, b"order 005")
+        self.start(self.c)
+        self.a.await_log("group.entries_lost")
+        self.nodes.await_votes()
+        self.lead(self.b)
+        self.assertEqual(self.take(self.b, 10), [0, 1, 2, 3, 4, 6, 7, 8, 9, 10])
+        self.b.kill()
+        self.start(self.b)
+        self.nodes.await_votes()
+        self.lead(self.b)
+        self.assertEqual(self.take(self.b, 49), list(range(11, 60)))
+
+    def test_a_replica_that_restarts_does_not_wait_for_a_consumer_to_find_the_damage(self):
+        self.use_settings({"warren.storage.memory": "1MiB"})
+        self.order(range(200), size=90_000)
+        await_that(lambda: self.all_store(b"order 199"), "all have it")
+        for node in self.nodes.values():
+            self.damage(node, b"order 005")
+        self.c.restart()
+        await_that(lambda: "no replica had them" in self.a.ctl("balance", "q"), "the loss is listed")
+        self.nodes.await_votes()
+
+    def test_damage_that_was_repaired_does_not_keep_a_replica_from_dropping_its_tail(self):
+        self.order(range(10))
+        await_that(lambda: self.all_store(b"order 009"), "all have it")
+        client = self.a.client()
+        for node in (self.b, self.c):
+            node.group.process.send_signal(signal.SIGSTOP)
+        client.publish("", "q", b"order 099", **{"delivery-mode": 2})
+        await_that(lambda: self.stores(self.a, b"order 099"), "only the leader has it")
+        for node in self.nodes.values():
+            node.kill()
+        for node, number in ((self.a, 3), (self.a, 99), (self.b, 3)):
+            self.damage(node, b"order %03d" % number)
+        self.start(self.a, self.b)
+        self.a.await_log("group.catching_up")
+        self.start(self.c)
+        self.nodes.await_votes()
+        self.assertEqual(self.take(self.a, 10), list(range(10)))
 
     def test_a_backlog_loses_only_its_damaged_message(self):
         publish(self.b, "q", b"all have it", **QUORUM)
@@ -417,6 +515,50 @@ class DamagedSurvivor(WithRecovery):
         await_that(lambda: messages(self.b).get("q"), "a mirror leads")
         bodies = [frame.body[:9] for frame in self.b.client().take_all("q")]
         self.assertEqual(bodies[-350:], [b"order %03d" % number for number in range(50, 400)])
+
+    def use_settings(self, settings):
+        for node in self.nodes.values():
+            node.stop()
+            node.settings |= settings
+        self.start(*self.nodes.values())
+
+    def order(self, numbers, size=2000):
+        """Publishes to the quorum queue q. Each message gets an entry of its own."""
+        client = self.a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True, "arguments": {"x-queue-type": wire.Value("S", "quorum")}})
+        if numbers[0] == 0:
+            self.nodes.await_votes()
+        client.ask("confirm.select", {})
+        for number in numbers:
+            client.publish("", "q", b"order %03d" % number + bytes(size), **{"delivery-mode": 2})
+            self.assertEqual(client.next().name, "basic.ack")
+
+    def take(self, node, count):
+        client = node.client()
+        return [int(client.ask("basic.get", {"queue": "q", "no-ack": True}).body[6:9]) for _ in range(count)]
+
+    def cause_snapshot(self, node):
+        """Fills the log of one node with the messages of a classic queue."""
+        client = node.client()
+        client.ask("queue.declare", {"queue": "filler", "durable": True})
+        client.publish_confirmed("filler", [bytes(95_000)] * 264)
+
+    def restart_with_damage(self, number, *nodes):
+        for node in nodes:
+            node.stop()
+        for node in nodes:
+            self.damage(node, b"order %03d" % number)
+        self.start(*self.nodes.values())
+
+    def lead(self, node):
+        self.a.ctl("transfer_leadership", "q", node.member)
+
+    def all_store(self, text):
+        return all(self.stores(node, text) for node in self.nodes.values())
+
+    @staticmethod
+    def stores(node, text):
+        return any(file.is_file() and text in file.read_bytes() for file in pathlib.Path(node.data).rglob("*"))
 
     @staticmethod
     def damage(node, text):

@@ -1,5 +1,6 @@
 #include "replication/host/group/fetch_message.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,16 +16,19 @@ namespace warren::replication {
 namespace {
 
 constexpr uint8_t kVersion = 1;
+constexpr uint8_t kVersionWithDetails = 2;
 
 absl::Status Damaged(std::string_view what) {
   return absl::DataLossError(absl::StrCat("fetch: ", absl::string_view(what.data(), what.size())));
 }
 
-absl::Status CheckVersion(std::optional<uint8_t> version) {
+// Returns whether the message has details.
+absl::StatusOr<bool> CheckVersion(std::optional<uint8_t> version) {
   if (!version.has_value()) return Damaged("empty");
-  if (*version == kVersion) return absl::OkStatus();
-  return absl::UnimplementedError(absl::StrCat(
-      "fetch: version ", int{*version}, " is unknown; this program supports ", int{kVersion}));
+  if (*version == kVersion || *version == kVersionWithDetails) return *version != kVersion;
+  return absl::UnimplementedError(absl::StrCat("fetch: version ", int{*version},
+                                               " is unknown; this program supports ",
+                                               int{kVersionWithDetails}));
 }
 
 absl::StatusOr<base::IntervalSet> ReadIndexes(base::Reader& reader) {
@@ -37,7 +41,7 @@ absl::StatusOr<base::IntervalSet> ReadIndexes(base::Reader& reader) {
 
 base::BytesChain EncodeFetchRequest(const FetchRequest& request) {
   std::string out;
-  base::PutFixed8(&out, kVersion);
+  base::PutFixed8(&out, request.wants_details ? kVersionWithDetails : kVersion);
   base::PutVarint64(&out, request.number);
   base::PutVarint64(&out, request.bytes_max);
   base::PutVarint64(&out, request.needed_above.value());
@@ -47,8 +51,8 @@ base::BytesChain EncodeFetchRequest(const FetchRequest& request) {
 
 absl::StatusOr<FetchRequest> DecodeFetchRequest(const base::Bytes& bytes) {
   base::Reader reader(bytes.view());
-  WARREN_RETURN_IF_ERROR(CheckVersion(reader.Fixed8()));
   FetchRequest request;
+  WARREN_ASSIGN_OR_RETURN(request.wants_details, CheckVersion(reader.Fixed8()));
   request.number = reader.Varint64().value_or(0);
   request.bytes_max = reader.Varint64().value_or(0);
   request.needed_above = raft::Index(reader.Varint64().value_or(0));
@@ -59,7 +63,7 @@ absl::StatusOr<FetchRequest> DecodeFetchRequest(const base::Bytes& bytes) {
 
 base::BytesChain EncodeFetchAnswer(raft::GroupId group, const FetchAnswer& answer) {
   std::string out;
-  base::PutFixed8(&out, kVersion);
+  base::PutFixed8(&out, answer.has_details ? kVersionWithDetails : kVersion);
   base::PutVarint64(&out, answer.number);
   base::PutVarint64(&out, answer.last_considered.value());
   base::PutLengthPrefixed(&out, answer.dead.Serialize());
@@ -71,13 +75,15 @@ base::BytesChain EncodeFetchAnswer(raft::GroupId group, const FetchAnswer& answe
   for (const raft::Entry& entry : answer.entries) {
     chain.Append(raft::EncodeEntry(group, entry, entry.PayloadCrc()));
   }
+  if (answer.has_details) chain.Append(base::Bytes::Copy(answer.has_damaged ? "d" : "-"));
+  if (answer.snapshot != nullptr) chain.Append(raft::EncodeSnapshot(group, *answer.snapshot));
   return chain;
 }
 
 absl::StatusOr<FetchAnswer> DecodeFetchAnswer(raft::GroupId group, const base::Bytes& bytes) {
   base::Reader reader(bytes.view());
-  WARREN_RETURN_IF_ERROR(CheckVersion(reader.Fixed8()));
   FetchAnswer answer;
+  WARREN_ASSIGN_OR_RETURN(answer.has_details, CheckVersion(reader.Fixed8()));
   answer.number = reader.Varint64().value_or(0);
   answer.last_considered = raft::Index(reader.Varint64().value_or(0));
   WARREN_ASSIGN_OR_RETURN(answer.dead, ReadIndexes(reader));
@@ -96,6 +102,17 @@ absl::StatusOr<FetchAnswer> DecodeFetchAnswer(raft::GroupId group, const base::B
       return Damaged("entries are not sorted");
     }
     answer.entries.push_back(std::move(entry));
+  }
+  if (answer.has_details) {
+    const std::optional<std::string_view> mark = reader.View(1);
+    if (mark != "d" && mark != "-") return Damaged("the details are missing");
+    answer.has_damaged = mark == "d";
+    if (reader.AtEnd()) return answer;
+    WARREN_ASSIGN_OR_RETURN(
+        raft::Snapshot snapshot,
+        raft::DecodeSnapshot(group, std::nullopt, bytes.Slice(bytes.size() - reader.remaining())));
+    answer.snapshot = std::make_shared<raft::Snapshot>(std::move(snapshot));
+    return answer;
   }
   if (!reader.AtEnd()) return Damaged("an answer is truncated, or followed by other bytes");
   return answer;

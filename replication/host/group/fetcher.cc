@@ -43,7 +43,7 @@ void Fetcher::AddMissing(base::IntervalSet missing, raft::Index base, raft::Term
 void Fetcher::AddSources(const raft::NodeSet& nodes) {
   for (const NodeId node : nodes) {
     if (std::ranges::count(sources_, node, &Source::node) > 0) continue;
-    sources_.push_back({.node = node, .refused = {}, .busy_until = {}});
+    sources_.push_back({.node = node, .refused = {}, .damaged = {}, .busy_until = {}});
   }
 }
 
@@ -138,8 +138,12 @@ std::vector<raft::Entry> Fetcher::OnAnswer(base::MonotonicTime now, NodeId from,
   fetched_ += taken.size();
   answer.dead.IntersectWith(lacking_);
   if (!answer.dead.empty()) {
-    is_outrun_ |= answer.dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax) > 0;
+    reports_.has_dropped |=
+        answer.dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax) > 0;
   }
+  if (answer.snapshot != nullptr && answer.snapshot->last.id.index > base_)
+    reports_.has_later_snapshot |=
+        terms_.TermAt(answer.snapshot->last.id.index) != answer.snapshot->last.id.term;
   dead_ += answer.dead.size();
   lacking_.Subtract(answer.dead);
   if (is_awaited) EndRequest(now, answer);
@@ -160,7 +164,10 @@ void Fetcher::EndRequest(base::MonotonicTime now, const FetchAnswer& answer) {
   for (Source& source : sources_) {
     if (source.node != asked.node) continue;
     source.refused.UnionWith(refused);
+    if (answer.has_damaged) source.damaged.UnionWith(refused);
+    if (!answer.has_damaged) source.damaged.Subtract(refused);
     source.has_replica = answer.last_considered != kNoReplica;
+    source.has_details = answer.has_details || !source.has_replica;
   }
 }
 
@@ -180,8 +187,16 @@ base::IntervalSet Fetcher::Unobtainable() const {
   return lacking_;
 }
 
-bool Fetcher::MayHaveOnlyCopy() const {
-  return !is_outrun_ && std::ranges::any_of(sources_, &Source::has_replica);
+Fetcher::Reports Fetcher::GetReports() const {
+  Reports reports = reports_;
+  for (const Source& source : sources_) {
+    base::IntervalSet damaged = source.damaged;
+    damaged.IntersectWith(lacking_);
+    reports.has_damaged |= !damaged.empty();
+    reports.has_replica |= source.has_replica;
+    reports.has_details &= source.has_details || source.is_lost;
+  }
+  return reports;
 }
 
 void Fetcher::RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied) {

@@ -64,9 +64,17 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
-  // Returns false if a source has applied and dropped a missing entry above `base`, so that it can
-  // replace this log, or if no source has a replica.
-  bool MayHaveOnlyCopy() const;
+  // What the sources have said about the missing entries above `base`.
+  struct Reports {
+    bool has_replica = false;  // Any source.
+    bool has_details = true;   // From all that are not lost; see FetchAnswer.
+    bool has_damaged = false;
+    // Both mean that a source has applied such an entry. Only the second proves that it also has
+    // the committed entries after it.
+    bool has_dropped = false;
+    bool has_later_snapshot = false;  // It ends at an entry that this log lacks.
+  };
+  Reports GetReports() const;
   // Call if all other nodes are lost. Unobtainable() then needs no report from them. No replica on
   // `nodes` may have applied an entry above `applied`.
   void RelyOnlyOn(const raft::NodeSet& nodes, raft::Index applied);
@@ -96,8 +104,10 @@ class Fetcher {
   struct Source {
     NodeId node;
     base::IntervalSet refused;  // Entries that this source does not have.
+    base::IntervalSet damaged;  // Refused in an answer that has reported damage.
     base::MonotonicTime busy_until;
     bool has_replica = true;  // According to its last answer.
+    bool has_details = false;
     bool is_lost = false;
   };
   // Returns the position of the next source to ask, and the entries that it may have.
@@ -110,7 +120,7 @@ class Fetcher {
   raft::Index base_;
   raft::TermRuns terms_;
   const HostBug bug_;
-  bool is_outrun_ = false;
+  Reports reports_;
   base::GrowingTimeout timeout_;
   base::IntervalSet lacking_;  // Wanted or asked.
   base::IntervalSet storing_;

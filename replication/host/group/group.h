@@ -360,7 +360,12 @@ class Group final : public GroupHandle {
   void MaybeAcceptLoss();
   void GiveUpDamaged();
   bool IsAlone(const log::RecoveredGroup& found) const;
-  absl::Status AcceptLoss(const log::RecoveredGroup& found);
+  enum class Loss : uint8_t { kWait, kTruncate, kKeepLater };
+  Loss JudgeLoss(const log::RecoveredGroup& found, uint64_t first_lost) const;
+  absl::Status AcceptLoss(const log::RecoveredGroup& found, Loss loss);
+  bool WantsDetails() const;
+  absl::Status AdoptSnapshot(const raft::SnapshotRef& snapshot);
+  bool CanSalvage() const;
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void AnswerFetch(uint64_t number);

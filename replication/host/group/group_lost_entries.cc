@@ -38,9 +38,11 @@ void Group::MaybeSkipLostEntries() {
   if (repair_.fetcher() == nullptr || !fault_.ok() || writes_.IsStuck() ||
       repair_.IsStoringInstall())
     return;
-  if (repair_.fetcher()->under_way() > 0 || protocol() < kProtocolUpgradingMachines ||
-      !MayReplaceLostEntries())
-    return;
+  if (repair_.fetcher()->under_way() > 0 || protocol() < kProtocolUpgradingMachines) return;
+  // A running queue has a leader, so no recovery would end the wait of its consumers.
+  const bool is_running_queue =
+      IsRunning() && !repair_.IsInstalling() && protocol() >= kProtocolDamageCounts && CanSalvage();
+  if (!is_running_queue && !MayReplaceLostEntries()) return;
   raft::NodeSet others = repair_.incomplete_install() != nullptr
                              ? repair_.incomplete_install()->membership.AllMembers()
                              : Members();

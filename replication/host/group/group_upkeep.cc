@@ -134,7 +134,10 @@ void Group::OnFetchTurn() {
     fetcher.Ask(
         ports_->clock().Now(), reads_.NextNumber(),
         [this](NodeId node) { return ports_->Trusts(node); },
-        [this](NodeId to, const FetchRequest& request) { ports_->SendFetch(to, id_, request); });
+        [this](NodeId to, FetchRequest request) {
+          request.wants_details = WantsDetails();
+          ports_->SendFetch(to, id_, request);
+        });
   });
 }
 
@@ -144,6 +147,15 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
   }
   if (repair_.fetcher() == nullptr || !fault_.ok()) return;
   ports_->Touch(id_);
+  const raft::SnapshotRef offered = answer.snapshot;
+  if (std::ranges::any_of(answer.entries, IsReplacement) && CanSalvage()) {
+    // A restart would apply a replacement above the snapshot. The first entry of a term is empty.
+    const log::RecoveredGroup found = *ports_->log().Describe(id_);
+    std::erase_if(answer.entries, [&found](const raft::Entry& entry) {
+      return IsReplacement(entry) && entry.id.index > found.base.id.index &&
+             found.terms.TermAt(entry.id.index - 1) == entry.id.term;
+    });
+  }
   std::vector<raft::Entry> entries;
   repair_.Change(ports_->fetch_budget(), [&](Fetcher& fetcher) {
     entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
@@ -162,6 +174,39 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
     writes_.Push(std::move(pending));
   }
   Submit();
+  if (offered == nullptr || core_.has_value() || !fault_.ok()) return;
+  if (const absl::Status status = AdoptSnapshot(offered); !status.ok()) Fail(status);
+}
+
+bool Group::CanSalvage() const {
+  const auto found = ports_->log().Describe(id_);
+  return found.ok() && !StandInOf(machines_, found->snapshot).empty();
+}
+
+bool Group::WantsDetails() const {
+  return !core_.has_value() && protocol() >= kProtocolDamageCounts && CanSalvage();
+}
+
+// Another member has applied a missing entry. Its snapshot replaces the beginning of this log, and
+// the later entries stay: that member may lack them. So an entry is salvaged only if no member has
+// applied it, and all replicas keep the same state.
+absl::Status Group::AdoptSnapshot(const raft::SnapshotRef& snapshot) {
+  WARREN_ASSIGN_OR_RETURN(log::RecoveredGroup found, ports_->log().Describe(id_));
+  const raft::EntryId last = snapshot->last.id;
+  if (last.index <= found.base.id.index || found.terms.TermAt(last.index) != last.term)
+    return absl::OkStatus();
+  Log().Info("group.installed", {{"index", last.index.value()}, {"live", snapshot->live.size()}});
+  StopFetching();
+  PendingWrite pending;
+  pending.write.group = id_;
+  pending.write.snapshot = snapshot;
+  if (!writes_.IsStuck()) writes_.Push(std::move(pending));  // Otherwise it is offered again.
+  WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
+  WARREN_ASSIGN_OR_RETURN(found, ports_->log().Describe(id_));
+  WARREN_ASSIGN_OR_RETURN(base::IntervalSet needed, StillNeeded(found));
+  if (needed.empty()) return StartWithCompleteLog();
+  StartFetching(std::move(needed));
+  return absl::OkStatus();
 }
 
 void Group::OnNothingMissing() {
@@ -208,16 +253,35 @@ void Group::MaybeAcceptLoss() {
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
-  // The entries after a committed one may have the only copies of confirmed messages.
-  const bool may_salvage = *lost.First() <= found->hard_state.commit.value() &&
-                           repair_.fetcher()->MayHaveOnlyCopy() &&
-                           !StandInOf(machines_, found->snapshot).empty();
-  const bool may_truncate = *lost.First() > found->base.id.index.value() && !may_salvage;
-  if (!IsAlone(*found) && !may_truncate && !repair_.fetcher()->applied_by_others()) return;
-  if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
+  const Loss loss = JudgeLoss(*found, *lost.First());
+  if (loss == Loss::kWait || writes_.IsStuck()) return;
+  if (const absl::Status status = AcceptLoss(*found, loss); !status.ok()) return Fail(status);
 }
 
-absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
+// The entries after a committed one may have the only copies of confirmed messages. The stored
+// commit index is behind, so an entry that a second member has may be committed too.
+Group::Loss Group::JudgeLoss(const log::RecoveredGroup& found, uint64_t first_lost) const {
+  if (IsAlone(found)) return Loss::kKeepLater;
+  const uint64_t base = found.base.id.index.value();
+  const Fetcher::Reports reports = repair_.fetcher()->GetReports();
+  const bool has_details = WantsDetails();
+  if (has_details && !reports.has_details) return Loss::kWait;
+  if (const std::optional<raft::Index> applied = repair_.fetcher()->applied_by_others()) {
+    const auto above = found.missing.NextRun(base + 1);
+    const bool is_applied =
+        has_details ? reports.has_later_snapshot : above && above->first <= applied->value();
+    return is_applied ? Loss::kTruncate : Loss::kKeepLater;
+  }
+  if (first_lost <= base) return Loss::kWait;
+  if (!CanSalvage() || !reports.has_replica) return Loss::kTruncate;
+  if (protocol() == kProtocolMin) return Loss::kWait;  // The node may not know the version yet.
+  const bool is_replaced = has_details ? reports.has_later_snapshot : reports.has_dropped;
+  const bool may_be_committed =
+      first_lost <= found.hard_state.commit.value() || reports.has_damaged;
+  return is_replaced || !may_be_committed ? Loss::kTruncate : Loss::kWait;
+}
+
+absl::Status Group::AcceptLoss(const log::RecoveredGroup& found, Loss loss) {
   Log().Error("group.entries_lost", {{"entries", found.missing.size()},
                                      {"first", found.missing.First().value_or(0)},
                                      {"last", found.missing.Last().value_or(0)}});
@@ -225,14 +289,13 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   pending.write.group = id_;
   const auto above = found.missing.NextRun(found.base.id.index.value() + 1);
   const std::optional<raft::Index> applied = repair_.fetcher()->applied_by_others();
-  const bool keeps_later = IsAlone(found) || (applied && above && above->first > applied->value());
   base::IntervalSet needed = repair_.fetcher()->Unobtainable();
   needed.IntersectWith(found.missing);
   if (applied) repair_.given_up() += needed.size();
   needed.EraseRange(found.base.id.index.value() + 1, base::IntervalSet::kPositionMax);
   needed.IntersectWith(found.live);
   std::vector<raft::Entry> stand_ins;
-  if (!keeps_later && above.has_value()) {
+  if (loss == Loss::kTruncate && above.has_value()) {
     if (applied) repair_.given_up() += found.last.index.value() - above->first;
     pending.write.hard_state = found.hard_state;
     pending.write.hard_state->amnesiac = true;
@@ -307,14 +370,17 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
   ServedFetch& fetch = found->second;
   if (entries.ok()) {
     fetch.OnRead(*std::move(entries));
-  } else if (!traits_.continues_after_lost_entries || absl::IsDataLoss(entries.status()) ||
-             absl::IsNotFound(entries.status())) {
+  } else if (absl::IsDataLoss(entries.status()) || absl::IsNotFound(entries.status()) ||
+             (!traits_.continues_after_lost_entries && !CanSalvage())) {
     // A read fails only if its first entry is not available.
     fetch.OnFirstMissing([this](raft::Index index) {
       return !traits_.continues_after_lost_entries && machine_ != nullptr &&
              index <= applied_.index() && !machine_->IsLive(index);
     });
-    if (traits_.continues_after_lost_entries && IsComplete()) StartRepair(entries.status());
+    // If no member has the entry, the requester waits until this one gives it up.
+    const bool may_give_up = traits_.continues_after_lost_entries ||
+                             (protocol() >= kProtocolDamageCounts && CanSalvage());
+    if (may_give_up && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.
     if (fetch.HasEntries()) return AnswerFetch(number);
@@ -328,7 +394,21 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
 
 void Group::AnswerFetch(uint64_t number) {
   ServedFetch fetch = std::move(serving_.extract(number).mapped());
-  ports_->SendFetched(fetch.from(), id_, fetch.TakeAnswer());
+  if (!fetch.has_details()) return ports_->SendFetched(fetch.from(), id_, fetch.TakeAnswer());
+  const auto found = ports_->log().Describe(id_);
+  if (!found.ok()) return;
+  // A member that applied a replacement would get another state.
+  const std::optional<raft::Index> refused = fetch.FirstRefused([&found](const raft::Entry& entry) {
+    return IsReplacement(entry) && entry.id.index <= found->base.id.index;
+  });
+  FetchAnswer answer = fetch.TakeAnswer();
+  if (refused && *refused <= found->base.id.index) {
+    answer.snapshot = found->snapshot;
+  } else if (refused && IsRunning() && *refused <= applied_.index()) {
+    return snapshots_.Want();  // The member asks again.
+  }
+  answer.has_damaged = refused && *refused <= found->last.index;
+  ports_->SendFetched(fetch.from(), id_, answer);
 }
 
 // ---- Reads
@@ -424,10 +504,13 @@ void Group::OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Ent
   const raft::LoadRequest request = reads_.TakeLoad(number);
   std::span<const raft::Entry> loaded;
   if (entries.ok()) loaded = *entries;
-  if (traits_.continues_after_lost_entries) {
+  const bool is_salvaged = std::ranges::any_of(loaded, IsReplacement) && CanSalvage();
+  if (traits_.continues_after_lost_entries || is_salvaged) {
     // A member that applied a replacement would get another state. It needs the snapshot.
-    const auto lost = std::ranges::find_if(loaded, [this](const raft::Entry& entry) {
-      return IsReplacement(entry) && entry.id.index <= core_->snapshot();
+    const raft::Index base =
+        is_salvaged ? ports_->log().Describe(id_)->base.id.index : core_->snapshot();
+    const auto lost = std::ranges::find_if(loaded, [base](const raft::Entry& entry) {
+      return IsReplacement(entry) && entry.id.index <= base;
     });
     loaded = loaded.first(static_cast<size_t>(lost - loaded.begin()));
   }

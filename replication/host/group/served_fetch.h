@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,9 @@ class ServedFetch {
         bytes_max_(std::min<uint64_t>(request.bytes_max, config.fetch_bytes)),
         answer_by_(now + config.fetch_timeout / 4) {
     answer_.number = request.number;
+    answer_.has_details = request.wants_details;
+    if (request.wants_details) for_replay_ = request.indexes;
+    for_replay_.EraseRange(0, request.needed_above.value());
     answer_.last_considered = raft::Index(request.indexes.Last().value_or(0));
     for (auto run = request.indexes.NextRun(0); run.has_value();
          run = request.indexes.NextRun(run->last + 1)) {
@@ -71,6 +75,19 @@ class ServedFetch {
     const uint64_t index = *unread_.PopFirst();
     if (is_dead(raft::Index(index))) answer_.dead.Insert(index);
   }
+  // Returns the first entry that the requester needs for its replay and does not get. Entries
+  // for which `is_useless` holds are removed from the answer. Only if it wants details.
+  std::optional<raft::Index> FirstRefused(absl::FunctionRef<bool(const raft::Entry&)> is_useless) {
+    std::erase_if(answer_.entries, [&](const raft::Entry& entry) {
+      return for_replay_.Contains(entry.id.index.value()) && is_useless(entry);
+    });
+    for (const raft::Entry& entry : answer_.entries)
+      for_replay_.EraseRange(entry.id.index.value(), entry.id.index.value());
+    const std::optional<uint64_t> first = for_replay_.First();
+    if (!first || *first >= unread_.First().value_or(UINT64_MAX)) return std::nullopt;
+    return raft::Index(*first);
+  }
+  bool has_details() const { return answer_.has_details; }
   FetchAnswer TakeAnswer() {
     if (const auto next = unread_.First()) answer_.last_considered = raft::Index(*next - 1);
     return std::move(answer_);
@@ -83,6 +100,7 @@ class ServedFetch {
   base::MonotonicTime answer_by_;
   FetchAnswer answer_;
   base::IntervalSet unread_;
+  base::IntervalSet for_replay_;
 };
 
 }  // namespace warren::replication
