@@ -371,7 +371,8 @@ absl::Status Recorder::KeepPredecessorOf(const Manifest& series, raft::LogTime i
     absl::StatusOr<Manifest> old = archive_.ReadManifest(number);
     if (absl::IsUnavailable(old.status())) return old.status();
     if (!old.ok() || !old->IsRestorable() || old->cluster != series.cluster) continue;
-    return old->first <= if_usable_before ? Keep(&*old) : absl::OkStatus();
+    if (old->first <= if_usable_before) WARREN_RETURN_IF_ERROR(Keep(&*old));
+    if (!old->is_incomplete) break;  // Otherwise it may lack the damaged queue.
   }
   return absl::OkStatus();
 }

@@ -421,6 +421,17 @@ class DamagedSurvivor(WithRecovery):
         self.nodes.await_votes()
         self.assertEqual(self.take(self.a, 10), list(range(10)))
 
+    def test_a_backup_during_the_outage_does_not_replace_the_only_copy(self):
+        backup = pathlib.Path(self.saved) / "backup"
+        self.order(range(120), size=90_000)
+        self.a.ctl("backup", str(backup), "--keep", "1")
+        self.restart_with_damage(3, self.a, self.b, self.c)
+        self.assertNotEqual(self.a.attempt("backup", str(backup), "--keep", "1").returncode, 0)
+        await_that(lambda: self.a.attempt("recover_majority", "--for-good") and messages(self.a).get("q"), "the queue is back")
+        for _ in range(2):
+            self.a.attempt("backup", str(backup), "--keep", "1")
+        self.assertTrue((backup / "000001").exists(), list(backup.iterdir()))
+
     def test_a_backlog_loses_only_its_damaged_message(self):
         publish(self.b, "q", b"all have it", **QUORUM)
         self.nodes.await_votes()
