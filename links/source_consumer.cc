@@ -447,9 +447,10 @@ std::string SourceConsumer::StreamProblem() const {
   if (!awaited || !options_.reads_by_offset || !AsksForKnownMessage() ||
       consuming_ticks_ < kSilentTicksMax)
     return "";
-  return absl::StrCat("the stream '", options_.consumer.queue, "' does not deliver the offset ",
-                      awaited->offset,
-                      ", which it had before. If it was replaced, give the link another name");
+  return absl::StrCat(
+      "the stream '", options_.consumer.queue, "' does not deliver the offset ", awaited->offset,
+      ", which it had before. If it was replaced, define the link under another name "
+      "with the x-stream-offset 'first'");
 }
 
 void SourceConsumer::OnReport(const client::ReturnedView& report) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "base/crc32c.h"
 #include "broker/routing/stable_hash.h"
 #include "formats/stream/offset_spec.h"
 
@@ -16,10 +17,7 @@ int64_t NextOffset(const StreamPosition::Message& known) {
 }  // namespace
 
 uint64_t StreamPosition::DigestOf(std::string_view id, std::string_view body) {
-  const size_t part = std::min<size_t>(body.size(), 256);
-  const uint64_t head =
-      broker::StableHash(body.substr(0, part), broker::StableHash(id, body.size()));
-  return broker::StableHash(body.substr(body.size() - part), head);
+  return broker::StableHash(id, uint64_t{body.size()} << 32 | base::Crc32c(body));
 }
 
 StreamPosition::State StreamPosition::state() const {

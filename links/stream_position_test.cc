@@ -1,5 +1,7 @@
 #include "links/stream_position.h"
 
+#include <string>
+
 #include "gtest/gtest.h"
 
 namespace warren::links {
@@ -49,6 +51,11 @@ TEST(StreamPositionTest, TheLatestMessageShowsWhetherTheStreamIsTheSame) {
   EXPECT_EQ(position.Check(At(42)), Finding::kAfterGap);
   position.OnDelivered(1, At(40));
   EXPECT_EQ(position.Check(At(45)), Finding::kNew);
+}
+
+TEST(StreamPositionTest, MessagesThatDifferOnlyInTheMiddleAreNotTheSame) {
+  const std::string envelope(1000, 'x');
+  EXPECT_NE(At(1, envelope + "order 1" + envelope), At(1, envelope + "order 2" + envelope));
 }
 
 TEST(StreamPositionTest, WithoutAnOffsetALinkContinuesAtTheTimeOfItsStart) {
