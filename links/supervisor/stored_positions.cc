@@ -150,7 +150,9 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
   for (const LinkSpec& spec : specs) births[PrefixOfPosition(spec.id)] = spec.birth;
   const auto note_deletions = [&](const std::map<std::string, Record>& records) {
     for (const auto& [name, record] : records) {
-      if (!IsDeleted(name, births)) continue;
+      // A static shovel may be on its way to another node, and must not begin at the end there.
+      const bool may_move = !births_ && !name.ends_with("_0") && record.state.depends_on_time;
+      if (may_move || !IsDeleted(name, births)) continue;
       deleted_[name] = record.life;
       is_urgent_ = true;
     }

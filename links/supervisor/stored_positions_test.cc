@@ -150,6 +150,16 @@ TEST_F(StoredPositionsTest, AStaticShovelOnANewNodeDoesNotBeginAtTheEnd) {
   EXPECT_EQ(a_.Load(spec_).state(), At(1));
 }
 
+TEST_F(StoredPositionsTest, AStaticShovelKeepsItsPositionWhileItMovesToAnotherNode) {
+  spec_.is_node_local = true;
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  StoredPositions restarted(replication::NodeId(1), 8);
+  restarted.OnCatalog(catalog_, {});
+  Write(restarted);
+  EXPECT_EQ(b_.Load(spec_).state(), At(1));
+}
+
 TEST_F(StoredPositionsTest, AnInvalidValueIsNoPosition) {
   a_.Note(spec_, At(1), Moment::kRunning);
   Write(a_);
