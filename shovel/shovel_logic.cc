@@ -118,7 +118,10 @@ void ShovelLogic::Begin(links::LinkRun* run) {
       auto start = Then([this](const Reply& queue) { SetLimitAndStart(queue); });
       if (!absl::IsNotFound(found.status())) return start(found);
       run_->memory().stream_position.ForgetOffsets();
-      commands_->DeclareQueue(QueueOf(keys_.source), std::move(start));
+      client::QueueSpec queue = QueueOf(keys_.source);
+      if (keys_.ReadsStream() && !queue.arguments.Find("x-queue-type"))
+        queue.arguments.Set("x-queue-type", "stream");
+      commands_->DeclareQueue(std::move(queue), std::move(start));
     });
   }
   const bool is_planted = base::IsPlanted<links::LinkBug::kTemporaryQueue>(run->planted_bug());

@@ -163,6 +163,11 @@ class PairTest(Amqp10Test):
             self.home.ctl("resume_shovel", name)
             self.assertEqual(self.bodies(self.far, "out"), numbers(3))
 
+    def test_a_shovel_with_an_offset_declares_its_missing_source_as_a_stream(self):
+        self.shovel(self.far.uri, self.far.uri, src_queue="log", src_consumer_args={"x-stream-offset": "first"})
+        self.await_status(state="running")
+        self.assertIn({"name": "log", "type": "stream"}, self.far.rows("list_queues", "name", "type"))
+
     def test_a_local_shovel_continues_in_a_stream_when_another_user_edits_it(self):
         def define(destination):
             return {"src-uri": "amqp://", "src-queue": "log", "dest-uri": destination, "dest-queue": "out", "reconnect-delay": 1}
