@@ -70,6 +70,25 @@ TEST_F(LogRecoveryTest, DamagedEntryIsReportedAndOthersAreReadable) {
   EXPECT_THAT(log_.ReadOne(7, 6), HasSubstr("6@1:"));
 }
 
+TEST_F(LogRecoveryTest, AReplacementIsLostWithTheSnapshotThatCoversIt) {
+  ASSERT_THAT(log_.Open(), IsOk());
+  log_.Close();
+  Damage("entry 5 of term 1");
+  ASSERT_THAT(log_.Open(), IsOk());
+  ASSERT_THAT(log_.Snapshot(7, MakeSnapshot(8, 1, {5, 6})), IsOk());
+  Write replacement = log_.MakeWrite(7);
+  replacement.bodies = {MakeEntry(5, 1, "")};
+  ASSERT_THAT(log_->Submit(std::move(replacement)), IsOk());
+  log_.WriteAll();
+  ASSERT_THAT(log_.Append(7, MakeEntries(10, 10, 1)), IsOk());
+  log_.WriteAll();
+  log_.Close();
+  Damage("state at 8");
+  ASSERT_THAT(log_.Open(), IsOk());
+  EXPECT_LT(log_.Recovered(7)->base.id.index, raft::Index(5));
+  EXPECT_TRUE(log_.Recovered(7)->missing.Contains(5));
+}
+
 TEST_F(LogRecoveryTest, RepairedEntriesStayAvailable) {
   ASSERT_THAT(log_.Open(), IsOk());
   log_.Close();

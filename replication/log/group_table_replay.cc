@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -79,6 +81,38 @@ void ReplayEntries(GroupState& group, const FoundFrame& frame, const FoundItem& 
   }
 }
 
+// The empty bodies that follow an unreadable snapshot of one group. Each may replace a lost entry,
+// which only that snapshot has applied.
+class Replacements {
+ public:
+  void Note(const GroupState& group, const FoundItem& found) {
+    const Item& item = found.item;
+    if (item.kind == ItemKind::kSnapshot && item.last.index > group.base().id.index)
+      lost_snapshot_ = item.last.index;
+    const std::vector<uint32_t>& offsets = found.entry_offsets;
+    if (item.kind != ItemKind::kBodies || offsets.size() != item.count) return;
+    for (size_t at = 0; at < offsets.size() && item.first + at <= lost_snapshot_; ++at) {
+      const uint32_t end =
+          at + 1 < offsets.size() ? offsets[at + 1] : found.offset + item.body_bytes;
+      indexes_.Erase((item.first + at).value());
+      if (end - offsets[at] == raft::kEntryHeaderBytes) indexes_.Insert((item.first + at).value());
+    }
+  }
+
+  // The first entry of a term is always empty.
+  void LoseIn(GroupState& group) {
+    indexes_.EraseRange(0, group.base().id.index.value());
+    while (const std::optional<uint64_t> first = indexes_.PopFirst()) {
+      const raft::Index index(*first);
+      if (group.TermAt(index) && group.TermAt(index) == group.TermAt(index - 1)) group.Lose(index);
+    }
+  }
+
+ private:
+  raft::Index lost_snapshot_;
+  base::IntervalSet indexes_;
+};
+
 void ReplayOn(GroupState& group, const FoundFrame& frame, const FoundItem& found,
               FrameNo handled_through) {
   const Item& item = found.item;
@@ -134,10 +168,19 @@ bool GroupTable::Replay(const LogScan& scan) {
     }
   }
   bool known = true;
+  std::map<GroupNo, Replacements> replacements;
   for (const FoundFrame& frame : scan.frames) {
-    for (const FoundItem& found : frame.items) known = ReplayItem(frame, found) && known;
+    for (const FoundItem& found : frame.items) {
+      known = ReplayItem(frame, found) && known;
+      if (found.item.kind != ItemKind::kSnapshot && found.item.kind != ItemKind::kBodies) continue;
+      if (const GroupState* const group = Find(found.item.group))
+        replacements[found.item.group].Note(*group, found);
+    }
   }
-  for (const auto& [no, group] : groups_) group->FinishReplay();
+  for (const auto& [no, group] : groups_) {
+    if (replacements.contains(no)) replacements[no].LoseIn(*group);
+    group->FinishReplay();
+  }
   return known;
 }
 
