@@ -108,8 +108,10 @@ class Recovery {
     }
     absl::Status status;
     base::PollUntil(kAwaiting, [&] {
-      const RecoveryPlan::GroupsByNode fetches = plan->AwaitedFetches();
+      RecoveryPlan::GroupsByNode fetches = plan->AwaitedFetches();
       if (fetches.empty()) return true;
+      for (const auto& [node, groups] : plan->SourcesOf(fetches))
+        fetches[node].insert(fetches[node].end(), groups.begin(), groups.end());
       for (const auto& [node, groups] : fetches) {
         api::GoOnAloneRequest request;
         for (const GroupId group : groups)

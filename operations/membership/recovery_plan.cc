@@ -172,6 +172,18 @@ RecoveryPlan::GroupsByNode RecoveryPlan::AwaitedFetches() const {
   return fetches;
 }
 
+RecoveryPlan::GroupsByNode RecoveryPlan::SourcesOf(const GroupsByNode& fetches) const {
+  GroupsByNode sources;
+  for (const auto& [fetcher, ids] : fetches) {
+    for (const cluster::GroupId id : ids) {
+      for (const auto& [node, replica] : groups_.at(id).replicas) {
+        if (replica.is_whole) sources[node].push_back(id);
+      }
+    }
+  }
+  return sources;
+}
+
 uint64_t RecoveryPlan::AppliedByOthers(cluster::GroupId id, cluster::NodeId node) const {
   uint64_t applied = 0;
   for (const auto& [other, replica] : groups_.at(id).replicas)

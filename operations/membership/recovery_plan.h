@@ -47,6 +47,8 @@ class RecoveryPlan {
   using GroupsByNode = std::map<cluster::NodeId, std::vector<cluster::GroupId>>;
   GroupsByNode QueuesByNode() const;
   GroupsByNode AwaitedFetches() const;
+  // The running replicas of these groups. They may wait for a lost node to repair the same entries.
+  GroupsByNode SourcesOf(const GroupsByNode& fetches) const;
   uint64_t AppliedByOthers(cluster::GroupId id, cluster::NodeId node) const;
   // Groups that have waited in the earlier plan get a row, even if they need nothing more.
   void KeepAwaited(const RecoveryPlan& earlier);

@@ -208,6 +208,7 @@ base::IntervalSet Fetcher::LackedBy(const raft::NodeSet& nodes) const {
   base::IntervalSet lacked = lacking_;
   for (const NodeId node : nodes) {
     const auto source = std::ranges::find(sources_, node, &Source::node);
+    if (source != sources_.end() && source->is_lost) continue;
     if (source == sources_.end() || !source->has_replica) return {};
     lacked.IntersectWith(source->refused);
   }
