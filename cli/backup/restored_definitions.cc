@@ -62,6 +62,17 @@ void MarkMovedCountsIncomplete(cluster::Step& step) {
   put->parameter.value_json = boost::json::serialize(record);
 }
 
+// A stream of Warren may have a later position than the restored destination.
+void RewindLinkPosition(cluster::Step& step) {
+  auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
+  if (put == nullptr || !put->parameter.name.starts_with(cluster::kLinkPositionParameterPrefix))
+    return;
+  boost::json::value record = cluster::ParseStoredJson(put->parameter.value_json);
+  if (!record.is_object()) return;
+  record.get_object()["is_rewound"] = true;
+  put->parameter.value_json = boost::json::serialize(record);
+}
+
 }  // namespace
 
 absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
@@ -99,6 +110,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     }
     WARREN_RETURN_IF_ERROR(PauseLink(step));
     MarkMovedCountsIncomplete(step);
+    RewindLinkPosition(step);
     batch.steps.push_back(std::move(step));
   }
   for (const std::string& name : vhosts) {  // It may have been deleted after the cut.

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import re
+import tempfile
 
 from tests.harness import amqp10, runner
 from tests.harness.amqp.wire import Value
@@ -162,6 +163,26 @@ class PairTest(Amqp10Test):
             self.publish(self.far, name, [*numbers(3), LAST])
             self.home.ctl("resume_shovel", name)
             self.assertEqual(self.bodies(self.far, "out"), numbers(3))
+
+    def test_a_restored_shovel_moves_again_what_its_restored_destination_lacks(self):
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.queue(self.far.default_client, "log", queue_type="stream")
+        self.queue(self.home.default_client, "out")
+        self.publish(self.far, "log", [LAST])
+        self.shovel(self.far.uri, "amqp://", src_queue="log", src_consumer_args={"x-stream-offset": "first"})
+        self.assertEqual(self.bodies(self.home, "out"), [])
+        self.home.restart()  # It stores the position.
+        self.home.ctl("backup", backup)
+        self.publish(self.far, "log", [*numbers(3), LAST])
+        self.assertEqual(self.bodies(self.home, "out"), numbers(3))
+        self.home.ctl("clear_parameter", "shovel", "s")
+        for name in ("in", "out"):
+            self.home.ctl("delete_queue", name)
+        await_that(lambda: not self.home.rows("shovel_status"), "the shovel has ended")
+        self.home.restart()  # It deletes the position.
+        self.home.ctl("restore", backup)
+        self.home.ctl("resume_shovel", "s")
+        self.assertEqual(self.bodies(self.home, "out"), numbers(3))
 
     def test_a_shovel_with_an_offset_declares_its_missing_source_as_a_stream(self):
         self.shovel(self.far.uri, self.far.uri, src_queue="log", src_consumer_args={"x-stream-offset": "first"})
