@@ -127,7 +127,7 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
-  if (servers == nullptr || !servers->is_array()) return std::nullopt;
+  if (record.state.stream == 0 || servers == nullptr || !servers->is_array()) return std::nullopt;
   for (const boost::json::value& each : servers->get_array())
     record.servers.insert(UnsignedOf(&each).value_or(0));
   return record;
@@ -150,9 +150,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
   for (const LinkSpec& spec : specs) births[PrefixOfPosition(spec.id)] = spec.birth;
   const auto note_deletions = [&](const std::map<std::string, Record>& records) {
     for (const auto& [name, record] : records) {
-      // A static shovel may be on its way to another node, and must not begin at the end there.
-      const bool may_move = !births_ && !name.ends_with("_0") && record.state.depends_on_time;
-      if (may_move || !IsDeleted(name, births)) continue;
+      if (!IsDeleted(name, births)) continue;
       deleted_[name] = record.life;
       is_urgent_ = true;
     }
@@ -165,6 +163,14 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
     if (std::optional<Record> record = Decode(json)) written_.emplace(name, *std::move(record));
   }
   if (!births_) note_deletions(written_);
+  // A static shovel may be on its way to another node, and must not begin at the end there.
+  for (const auto& [name, record] : written_) {
+    if (births_ || name.ends_with("_0") || !record.state.depends_on_time || !HasEnded(name, record))
+      continue;
+    const std::string moved = WithoutNode(name) + "moved";
+    unwritten_[moved] = record;
+    unwritten_[moved].revision = (written_.contains(moved) ? written_.at(moved).revision : 0) + 1;
+  }
   births_ = std::move(births);
   std::erase_if(unwritten_, [this](const auto& each) {
     const auto& [name, own] = each;
@@ -253,13 +259,13 @@ std::vector<cluster::Command> StoredPositions::TakeWrites(base::MonotonicTime no
     const auto found = written_.find(each.first);
     return found == written_.end() || !HasEnded(each.first, found->second);
   });
-  // Another node may have deleted one already, which would fail a batch.
-  for (const auto& [name, life] : deleted_)
-    commands.emplace_back(cluster::DeleteGlobalParameter{name});
   cluster::Batch batch;
   for (const auto& [name, record] : unwritten_)
     batch.steps.emplace_back(cluster::PutGlobalParameter{{name, Encode(record)}});
   if (!batch.steps.empty()) commands.emplace_back(std::move(batch));
+  // Another node may have deleted one already, which would fail a batch.
+  for (const auto& [name, life] : deleted_)
+    commands.emplace_back(cluster::DeleteGlobalParameter{name});
   return commands;
 }
 

@@ -158,6 +158,9 @@ TEST_F(StoredPositionsTest, AStaticShovelKeepsItsPositionWhileItMovesToAnotherNo
   restarted.OnCatalog(catalog_, {});
   Write(restarted);
   EXPECT_EQ(b_.Load(spec_).state(), At(1));
+  b_.Note(spec_, At(9), Moment::kRunning);
+  Write(b_);
+  EXPECT_EQ(a_.Load(spec_).state(), At(9));
 }
 
 TEST_F(StoredPositionsTest, AnInvalidValueIsNoPosition) {
