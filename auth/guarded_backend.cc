@@ -77,7 +77,8 @@ class GuardedBackend::RememberingPrincipal final
     return absl::StrCat(
         std::string(1, request.key.empty() ? '-' : kHasRoutingKey), static_cast<int>(request.kind),
         static_cast<int>(request.right), request.vhost.size(), ",", request.name.size(), ",",
-        base::Text(request.vhost), base::Text(request.name), base::Text(request.key));
+        request.client_id.size(), ",", base::Text(request.vhost), base::Text(request.name),
+        base::Text(request.client_id), base::Text(request.key));
   }
   Answers& AnswersFor(const std::string& key) const {
     return key.front() == kHasRoutingKey ? routing_keys_ : resources_;
@@ -122,7 +123,7 @@ Decision GuardedBackend::RememberingPrincipal::Decide(const AccessRequest& reque
 }
 
 void GuardedBackend::RememberingPrincipal::Ask(const AccessRequest& request, AnswerFn done) const {
-  constexpr size_t kKeyBytesMax = 1024;  // Each of the three names has at most 255 bytes.
+  constexpr size_t kKeyBytesMax = 1536;  // Only MQTT has names above 255 bytes.
   const std::string key = KeyOf(request);
   if (key.size() > kKeyBytesMax) return done({.reason = "the name is too long"});
   const auto self = shared_from_this();
@@ -137,10 +138,10 @@ void GuardedBackend::RememberingPrincipal::Ask(const AccessRequest& request, Ans
   };
   const base::MonotonicTime began = guard_->clock_.Now();
   auto start = [self, key, answer, fail, began, asked = request, vhost = std::string(request.vhost),
-                name = std::string(request.name),
-                routing_key = std::string(request.key)](std::optional<uint64_t> id) {
+                name = std::string(request.name), routing_key = std::string(request.key),
+                client_id = std::string(request.client_id)](std::optional<uint64_t> id) {
     if (!id) return self->OnSkipped(key, began);
-    self->user_->Ask({asked.kind, asked.right, vhost, name, routing_key},
+    self->user_->Ask({asked.kind, asked.right, vhost, name, routing_key, client_id},
                      [self, key, answer, fail, began, id = *id,
                       expirations = self->guard_->expirations_.load()](Answer given) {
                        self->Remember(key, given, expirations);

@@ -73,6 +73,8 @@ class Backend::User final : public broker::Principal {
       parameters.emplace_back("variable_map.username", name_);
       parameters.emplace_back("variable_map.vhost", vhost);
     }
+    if (!request.client_id.empty())
+      parameters.emplace_back(is_topic ? "variable_map.client_id" : "client_id", request.client_id);
     backend_->Request(url, parameters,
                       [done = std::move(done)](Answer answer, const std::string&) mutable {
                         done(std::move(answer));

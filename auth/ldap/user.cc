@@ -19,6 +19,7 @@ absl::StatusOr<bool> Permits(const Rules& rules, const User& user, const AccessR
                 .directory = directory,
                 .group_base = rules.settings.group_lookup_base,
                 .trace = trace};
+  if (!request.client_id.empty()) in.variables.client_id = request.client_id;
   if (request.kind == AccessRequest::Kind::kVhost) return Evaluate(rules.vhost, in);
   in.variables.name = request.name;
   in.variables.permission = cluster::RightName(request.right);
@@ -46,7 +47,8 @@ class PermissionJob final : public Job {
         vhost_(request.vhost),
         name_(request.name),
         key_(request.key),
-        request_{request.kind, request.right, vhost_, name_, key_},
+        client_id_(request.client_id),
+        request_{request.kind, request.right, vhost_, name_, key_, client_id_},
         pool_(pool),
         done_(std::move(done)) {}
 
@@ -75,7 +77,7 @@ class PermissionJob final : public Job {
 
  private:
   const std::shared_ptr<const User> user_;
-  const std::string vhost_, name_, key_;
+  const std::string vhost_, name_, key_, client_id_;
   const AccessRequest request_;
   const Pool* const pool_;
   broker::Principal::AnswerFn done_;

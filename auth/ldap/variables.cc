@@ -45,6 +45,7 @@ Variables::Value Variables::Find(std::string_view variable) const {
   if (variable == "name") return name;
   if (variable == "permission") return permission;
   if (variable == "routing_key") return routing_key;
+  if (variable == "client_id") return client_id;
   const size_t end = DomainEnd(username);
   if (end > 0 && variable == "ad_domain") return username.substr(0, end);
   if (end > 0 && variable == "ad_user") return username.substr(end + 1);

@@ -18,6 +18,7 @@ struct Variables {
   Value name = {};
   Value permission = {};
   Value routing_key = {};
+  Value client_id = {};
   bool is_for_every_key = false;  // The result must hold for all values of routing_key.
 
   // Also knows ad_domain and ad_user, if the user's name has the form DOMAIN\user.

@@ -47,8 +47,13 @@ bool AccessCache::Allows(const Topology& topology, Right right, Kind kind, std::
            (topology.version() != topology_version_ || principal_->version() != principal_version_);
   };
   if (found == known_.end() || (IsPending() && is_outdated())) {
-    const Decision decision =
-        Decide({.kind = kind, .right = right, .vhost = vhost_, .name = name, .key = key}, topology);
+    const Decision decision = Decide({.kind = kind,
+                                      .right = right,
+                                      .vhost = vhost_,
+                                      .name = name,
+                                      .key = key,
+                                      .client_id = client_id_},
+                                     topology);
     found = known_.insert_or_assign(key_, decision).first;
   }
   const bool is_allowed = found->second != Decision::kRefused;
@@ -61,7 +66,7 @@ bool AccessCache::Allows(const Topology& topology, Right right, Kind kind, std::
 }
 
 Decision AccessCache::Decide(const AccessRequest& request, const Topology& topology) {
-  const Decision decision = principal_->Decide(request, topology, &platform_.access->rules);
+  const Decision decision = DecideFor(*principal_, request, topology, &platform_.access->rules);
   if (decision != Decision::kPending) return decision;
   ++unanswered_;
   principal_->Ask(
@@ -104,6 +109,15 @@ Refusal AccessCache::CheckKey(const Topology& topology, Right right, std::string
   if (Allows(topology, right, Kind::kKey, exchange, key)) return std::nullopt;
   return NoPermission(
       cluster::TopicAccessRefused(right, key, exchange, vhost_, principal_->name()));
+}
+
+Refusal AccessCache::CheckRoute(const Topology& topology, Right right, std::string_view exchange,
+                                std::string_view key) {
+  if (Refusal refusal = Check(topology, right, Kind::kExchange, exchange)) return refusal;
+  const VhostView* const vhost = topology.FindVhost(vhost_);
+  const ExchangeView* const known = vhost == nullptr ? nullptr : vhost->FindExchange(exchange);
+  if (known == nullptr || known->kind() != ExchangeKind::kTopic) return std::nullopt;
+  return CheckKey(topology, right, exchange, key);
 }
 
 Refusal AccessCache::CheckForwarding(const Topology& topology, std::string_view exchange,

@@ -37,9 +37,13 @@ class AccessCache {
  public:
   using Kind = AccessRequest::Kind;
 
-  // `platform` and `vhost` must outlive the cache.
-  AccessCache(const ClientPlatform* platform, PrincipalPointer principal, std::string_view vhost)
-      : platform_(*platform), principal_(std::move(principal)), vhost_(vhost) {}
+  // `platform` and the texts must outlive the cache.
+  AccessCache(const ClientPlatform* platform, PrincipalPointer principal, std::string_view vhost,
+              std::string_view client_id = {})
+      : platform_(*platform),
+        principal_(std::move(principal)),
+        vhost_(vhost),
+        client_id_(client_id) {}
 
   const Principal& principal() const { return *principal_; }
 
@@ -51,6 +55,9 @@ class AccessCache {
   Refusal CheckAny(const Topology& topology, Kind kind, std::string_view name);
   Refusal CheckKey(const Topology& topology, Right right, std::string_view exchange,
                    std::string_view key);
+  // Checks the exchange, and also the key if the exchange has the type topic.
+  Refusal CheckRoute(const Topology& topology, Right right, std::string_view exchange,
+                     std::string_view key);
   // For a client that makes the broker publish to `exchange` on its behalf, such as dead letters.
   // Checks the topic permission for `key`; without a key, the permission must allow all keys.
   Refusal CheckForwarding(const Topology& topology, std::string_view exchange,
@@ -74,6 +81,7 @@ class AccessCache {
   const ClientPlatform& platform_;
   const PrincipalPointer principal_;
   const std::string_view vhost_;
+  const std::string_view client_id_;
   const Topology* topology_ = nullptr;  // Only compared, never dereferenced.
   uint64_t topology_version_ = 0;
   uint64_t principal_version_ = 0;

@@ -50,17 +50,18 @@ class CatalogUser final : public Principal {
   bool Allows(const AccessRequest& request, const Topology& topology,
               cluster::AccessRules* rules) const {
     using Kind = AccessRequest::Kind;
+    const cluster::Asker asker{
+        .user = name_, .vhost = request.vhost, .client_id = request.client_id};
     if (request.kind != Kind::kKey && request.kind != Kind::kEveryKey) {
       const cluster::Permission* const permission = topology.FindPermission(name_, request.vhost);
       if (request.kind == Kind::kVhost) return permission != nullptr;
-      return rules->MayUse(permission, request.right, request.name);
+      return rules->MayUse(permission, request.right, request.name, asker);
     }
     const cluster::TopicPermission* const topic =
         topology.FindTopicPermission(name_, request.vhost, request.name);
     if (topic == nullptr) return true;
     if (request.kind == Kind::kKey) {
-      return rules->MayUseTopic(topic, request.right, request.key,
-                                {.user = name_, .vhost = request.vhost, .client_id = {}});
+      return rules->MayUseTopic(topic, request.right, request.key, asker);
     }
     const std::string& pattern = request.right == Right::kWrite ? topic->write : topic->read;
     return pattern == ".*" || pattern == "^.*" || pattern == "^.*$";

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/catalog/records/mqtt_names.h"
+
 namespace warren::broker {
 namespace {
 
@@ -25,5 +27,13 @@ bool Principal::HasTag(const Topology& topology, std::string_view tag) const {
 }
 
 PrincipalPointer NodePrincipal() { return std::make_shared<Node>(); }
+
+Decision DecideFor(const Principal& principal, const AccessRequest& request,
+                   const Topology& topology, cluster::AccessRules* rules) {
+  if (request.kind == AccessRequest::Kind::kQueue && request.name == cluster::kMqttStateStream &&
+      !principal.name().empty())
+    return Decision::kRefused;
+  return principal.Decide(request, topology, rules);
+}
 
 }  // namespace warren::broker

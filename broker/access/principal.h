@@ -35,6 +35,7 @@ struct AccessRequest {
   std::string_view vhost = {};
   std::string_view name = {};
   std::string_view key = {};
+  std::string_view client_id = {};  // Of an MQTT client.
 };
 
 enum class Decision : uint8_t { kAllowed, kRefused, kPending };
@@ -90,5 +91,9 @@ using PrincipalPointer = std::shared_ptr<const Principal>;
 // Returns the principal of the node itself, which may do everything and has an empty name. No login
 // returns it. It acts for operators who have access to the node, such as in their shovels.
 PrincipalPointer NodePrincipal();
+
+// Returns Principal::Decide(), except that no user may use the broker's own state.
+Decision DecideFor(const Principal& principal, const AccessRequest& request,
+                   const Topology& topology, cluster::AccessRules* rules);
 
 }  // namespace warren::broker

@@ -50,13 +50,16 @@ std::string_view RightName(Right right) {
   return "";
 }
 
-bool AccessRules::MayUse(const Permission* permission, Right right, std::string_view name) {
+bool AccessRules::MayUse(const Permission* permission, Right right, std::string_view name,
+                         const Asker& asker) {
   if (permission == nullptr) return false;
   const std::string& text = PatternFor(*permission, right);
   // An empty pattern stands for ^$. Used directly, it would match everything.
   if (text.empty() || text == "^$") return false;
   if (name.empty()) name = "amq.default";
-  const auto pattern = patterns_.Get(text);
+  std::string expanded;
+  const bool is_expanded = !asker.client_id.empty() && ExpandTopicPattern(text, asker, &expanded);
+  const auto pattern = patterns_.Get(is_expanded ? expanded : text);
   return pattern != nullptr && pattern->Matches(name);
 }
 
@@ -65,6 +68,10 @@ bool AccessRules::MayUseTopic(const TopicPermission* topic, Right right,
   if (topic == nullptr) return true;
   const std::string& text = right == Right::kWrite ? topic->write : topic->read;
   if (text.empty()) return routing_key.empty();  // ^$
+  // In a binding's key, such an id would be a wildcard for the ids of others.
+  const bool is_wildcard = asker.client_id.find_first_of("*#") != std::string_view::npos;
+  if (is_wildcard && right == Right::kRead && text.find("{client_id}") != std::string::npos)
+    return false;
   std::string expanded;
   if (!ExpandTopicPattern(text, asker, &expanded)) return false;
   const auto pattern = patterns_.Get(expanded);

@@ -31,8 +31,10 @@ class AccessRules {
   explicit AccessRules(size_t patterns_max = 4096) : patterns_(patterns_max) {}
 
   // True if `permission` grants the right for a queue or exchange. Returns false if `permission` is
-  // null. The default exchange has the name "", which is matched as "amq.default".
-  bool MayUse(const Permission* permission, Right right, std::string_view name);
+  // null. The default exchange has the name "", which is matched as "amq.default". Variables are
+  // replaced only if the asker has a client id.
+  bool MayUse(const Permission* permission, Right right, std::string_view name,
+              const Asker& asker = {});
 
   // True if a routing key is allowed on a topic exchange, for publishing (kWrite) or binding
   // (kRead); checked in addition to MayUse(). `topic` is the topic permission for this exchange; if
