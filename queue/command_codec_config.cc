@@ -1,3 +1,5 @@
+#include <type_traits>
+
 #include "queue/command_codec_io.h"
 #include "queue/config.h"
 
@@ -43,7 +45,13 @@ void ConfigFields(Io& io, Config& config) {
   io.Optional(config.stream, [span](Io& to, auto& stream) {
     to.Optional(stream.max_age, span);
     to.Number(stream.segment_bytes);
-    to.Number32(stream.filter_bytes);
+    constexpr uint32_t kHasFloor = 256;  // Earlier versions refuse such a size of the filter.
+    uint32_t filter_and_floor = stream.filter_bytes + (stream.has_floor ? kHasFloor : 0);
+    to.Number32(filter_and_floor);
+    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(stream)>>) {
+      stream.has_floor = (filter_and_floor & kHasFloor) != 0;
+      stream.filter_bytes = filter_and_floor & ~kHasFloor;
+    }
   });
 }
 

@@ -49,9 +49,14 @@ struct DeduplicationConfig {
 
 // The settings that only streams have. Their limit in bytes is QueueConfig::max_length_bytes.
 struct StreamConfig {
+  static constexpr char kFloorReference[] = "floor";
+
   std::optional<Span> max_age;
   uint64_t segment_bytes = 500'000'000;  // Retention deletes this many bytes at a time.
   uint32_t filter_bytes = 16;            // The size of a chunk's bloom filter. 16 to 255.
+  // Retention deletes the segments before the offset that is stored as kFloorReference. Requires
+  // protocol version 16.
+  bool has_floor = false;
   friend bool operator==(const StreamConfig&, const StreamConfig&) = default;
 };
 

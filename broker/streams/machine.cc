@@ -75,6 +75,10 @@ Machine::Outcome Machine::Apply(const EntryFacts& entry, const Record& record, P
   }
   segments_.Add(entry, record.head, config_);
   outcome.has_deleted = segments_.Retain(now_, config_, bug);
+  if (config_.stream->has_floor) {
+    const uint64_t floor = offsets_.Find(queue::StreamConfig::kFloorReference).value_or(0);
+    outcome.has_deleted |= segments_.DeleteBefore(stream::Offset(floor));
+  }
   if (outcome.has_deleted && segments_.first().offset > stream::Offset()) {
     lost_.EraseRange(0, segments_.first().offset.value() - 1);
   }

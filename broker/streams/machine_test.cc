@@ -270,6 +270,18 @@ TEST_F(StreamMachineTest, TheNextMemberFollowsAnExpelledOne) {
   EXPECT_EQ(machine_.GetStatus().consumers, 2u);
 }
 
+TEST_F(StreamMachineTest, OnlyAStreamWithAFloorDeletesWhatPrecedesIt) {
+  for (const bool has_floor : {false, true}) {
+    machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1, .has_floor = has_floor}));
+    index_ = raft::Index(1);
+    for (int i = 0; i < 4; ++i) AppendChunk();
+    Appended batch;
+    batch.offsets.push_back({queue::StreamConfig::kFloorReference, 25});
+    Apply(batch);
+    EXPECT_EQ(machine_.segments().first().offset, stream::Offset(has_floor ? 20 : 0));
+  }
+}
+
 TEST_F(StreamMachineTest, LostMessagesAreReportedUntilRetentionHasPassedThem) {
   machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1}, 3000));
   Apply(queue::Upgrade{kSecondVersion});

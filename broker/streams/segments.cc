@@ -159,6 +159,16 @@ bool Segments::Retain(raft::LogTime now, const queue::QueueConfig& config, Plant
     if (!is_old && !is_surplus) break;
     bytes_ -= kept->bytes;
   }
+  return DeleteUpTo(kept);
+}
+
+bool Segments::DeleteBefore(stream::Offset floor) {
+  auto kept = list_.begin();
+  for (; list_.end() - kept > 1 && kept[1].first.offset <= floor; ++kept) bytes_ -= kept->bytes;
+  return DeleteUpTo(kept);
+}
+
+bool Segments::DeleteUpTo(std::vector<Segment>::const_iterator kept) {
   if (kept == list_.begin()) return false;
   list_.erase(list_.begin(), kept);
   hole_count_ -= CountHolesBefore(holes_, first().index.value());

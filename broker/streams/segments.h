@@ -45,6 +45,8 @@ class Segments {
   void Add(const EntryFacts& entry, const RecordHead& record, const queue::QueueConfig& config);
   // Returns whether it has deleted a segment.
   bool Retain(raft::LogTime now, const queue::QueueConfig& config, PlantedBug bug);
+  // Deletes the segments that end at or before `floor`, except the last one.
+  bool DeleteBefore(stream::Offset floor);
   // Returns when Retain() has something to delete without further entries.
   std::optional<raft::LogTime> NextDeadline(const queue::QueueConfig& config) const;
 
@@ -74,6 +76,7 @@ class Segments {
 
  private:
   void AddWithoutChunk(const EntryFacts& entry);
+  bool DeleteUpTo(std::vector<Segment>::const_iterator kept);
   void SettleBefore(raft::Index chunk);
   bool EndsInHole() const { return holes_.Contains(last_chunk_.index.value() + 1); }
   bool IsFull(const Segment& last, raft::LogTime now, const queue::StreamConfig& config) const;

@@ -15,6 +15,7 @@
 #include "cluster/catalog/effective_config.h"
 #include "cluster/catalog/mirroring.h"
 #include "cluster/catalog/policy_keys.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "replication/protocol/versions.h"
 
@@ -226,8 +227,10 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   // Dead letters that wait for a quota keep the guarantees of their source, which are in the
   // arguments. A policy for all other queues must not weaken them.
   const bool is_waiting = name.starts_with("amq.dead-letters-");
+  const bool is_mqtt_state = queue->name == kMqttStateStream;
   const auto match = [&](PolicyKind kind) {
-    return is_waiting ? nullptr : MatchQueue(vhost, kind, name, queue->type, arguments);
+    return is_waiting || is_mqtt_state ? nullptr
+                                       : MatchQueue(vhost, kind, name, queue->type, arguments);
   };
   const Policy* policy = match(PolicyKind::kUser);
   const Policy* operator_policy = match(PolicyKind::kOperator);
@@ -241,6 +244,7 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   if (is_waiting && arguments.Find("x-dead-letters-local") != nullptr) merged.Set("standby", false);
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
+  if (is_mqtt_state && queue->config.stream) queue->config.stream->has_floor = true;
   queue->dead_letter = effective.dead_letter;
   const bool must_be_at_both = operator_policy != nullptr &&
                                StandbyModeOf(operator_policy->definition) == StandbyMode::kBoth;

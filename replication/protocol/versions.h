@@ -9,7 +9,7 @@ namespace warren::replication {
 // nodes and everything within them, such as log entries and snapshots. The nodes of a cluster write
 // the latest version that all of them support. See docs/formats/peer_frames.md.
 inline constexpr uint32_t kProtocolMin = 1;
-inline constexpr uint32_t kProtocolMax = 15;
+inline constexpr uint32_t kProtocolMax = 16;
 inline constexpr uint32_t kProtocolCompressingStates = 2;
 inline constexpr uint32_t kProtocolLinkConsumers = 3;
 inline constexpr uint32_t kProtocolListingLostQueues = 4;
@@ -33,5 +33,7 @@ inline constexpr uint32_t kProtocolSharedRounds = 13;
 inline constexpr uint32_t kProtocolEnvelopes = 14;
 // Queues count the messages whose content is lost.
 inline constexpr uint32_t kProtocolDamageCounts = 15;
+// A stream can keep its messages from a stored offset on. Envelopes can be those of MQTT.
+inline constexpr uint32_t kProtocolMqtt = 16;
 
 }  // namespace warren::replication
