@@ -47,7 +47,7 @@ struct ReplyError {
   ReplyScope scope = ReplyScope::kConnection;
   bool is_outcome_unknown = false;  // The request was not refused; see WithUnknownOutcome().
   // For protocols that distinguish more cases than the codes do.
-  enum class Cause : uint8_t { kOther, kNoPermission, kOtherUsersId };
+  enum class Cause : uint8_t { kOther, kNoPermission, kOtherUsersId, kConnectionLimit };
   Cause cause = Cause::kOther;
   friend bool operator==(const ReplyError&, const ReplyError&) = default;
 };

@@ -1,6 +1,6 @@
 warren_add_folders(
   ports messages limits routing topology access accounting publishing consuming clients queues streams standby/copies catalog standby
-  dead_letters testing events)
+  dead_letters mqtt testing events)
 
 warren_library(
   NAME broker
@@ -36,7 +36,7 @@ warren_library(
     settings/vhost_defaults.cc
   DEPS
     warren::broker_accounting warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
-    warren::broker_standby warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
+    warren::broker_standby warren::broker_events warren::broker_clients warren::broker_mqtt warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
 
 warren_test(

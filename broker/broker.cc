@@ -118,6 +118,8 @@ Broker::Broker(BrokerConfig config, replication::NodePlatform platform)
 
 Broker::~Broker() {
   if (core_ != nullptr) core_->Stop();
+  if (node_ != nullptr && core_->shared().mqtt.is_used())
+    node_->Do(core_->catalog().shard(), [this](Shard&) { core_->shared().mqtt.Stop(); });
   node_.reset();
 }
 

@@ -119,6 +119,8 @@ class Broker {
     return core_->shared().counts.InVhost(vhost);
   }
 
+  mqtt::Store& mqtt() { return core_->shared().mqtt; }
+
   // Runs the task on the catalog's shard; see broker/standby/host/site_host.h.
   void WithSites(absl::FunctionRef<void(SiteHost&)> task);
   // Returns the cluster's wall clock minus its log clock. Must not be called on a shard.

@@ -55,7 +55,7 @@ Answer Broker::Ask(const Principal& principal, const AccessRequest& asked) {
   if (asked.kind == AccessRequest::Kind::kQueue)
     request.name = cluster::NameForPermissions(asked.name);
   cluster::AccessRules rules(1);
-  const Decision decision = principal.Decide(request, *topology(), &rules);
+  const Decision decision = DecideFor(principal, request, *topology(), &rules);
   if (decision != Decision::kPending) return {.is_allowed = decision == Decision::kAllowed};
   const auto begin = [&](Principal::AnswerFn done) { principal.Ask(request, std::move(done)); };
   return AwaitBackend<Answer>(begin).value_or(Answer{.is_error = true});

@@ -23,8 +23,7 @@ std::vector<cluster::NodeId> TemporaryQueueRemover::FindLostNodes() {
 }
 
 void TemporaryQueueRemover::Tick() {
-  // Without a majority, this node may be the one that is cut off.
-  if (!catalog_.leads() || catalog_.is_alone()) return suspected_since_.clear();
+  if (!IsInCharge()) return suspected_since_.clear();
   std::vector<cluster::NodeId> lost = FindLostNodes();
   const bool was_searched = lost == searched_nodes_ && catalog_.applied() == searched_at_;
   if (lost.empty() || is_deleting_ || was_searched) return;

@@ -35,10 +35,12 @@ class TemporaryQueueRemover {
       : catalog_(*catalog), shard_(*shard), cause_(cause), planted_bug_(planted_bug) {}
 
   void Tick();  // Call once a second.
+  // Returns the nodes that have been suspected for kDelay. Requires: IsInCharge().
+  std::vector<cluster::NodeId> FindLostNodes();
+  // Without a majority, this node may be the one that is cut off.
+  bool IsInCharge() const { return catalog_.leads() && !catalog_.is_alone(); }
 
  private:
-  std::vector<cluster::NodeId> FindLostNodes();
-
   CatalogHost& catalog_;
   replication::Shard& shard_;
   const cluster::DeletionCause cause_;

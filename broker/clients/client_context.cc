@@ -220,9 +220,15 @@ Refusal ClientContext::RefuseVhost(const std::string& vhost, const std::string& 
   return NotAllowed(why);
 }
 
+Refusal ClientContext::RefuseForLimit(const std::string& vhost, const std::string& why) const {
+  Refusal refusal = RefuseVhost(vhost, why);
+  refusal->cause = amqp::ReplyError::Cause::kConnectionLimit;
+  return refusal;
+}
+
 void ClientContext::AskForVhost(const Principal& principal, const std::string& vhost,
                                 base::Callback<void(bool is_allowed)> done) {
-  const AccessRequest request{.vhost = vhost};
+  const AccessRequest request{.vhost = vhost, .client_id = client_id()};
   const Decision decision =
       principal.Decide(request, *platform_.topology(), &platform_.access->rules);
   if (decision != Decision::kPending) return done(decision == Decision::kAllowed);
@@ -253,11 +259,14 @@ Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost,
   if (!is_allowed) return RefuseVhost(vhost, refused);
   if (platform_.quotas != nullptr) quota_ = platform_.quotas->Open(vhost);
   const uint64_t bytes = WithRoomForLists(*this, MemoryOfConnection());
-  if (Refusal refusal = AdmitMemory(bytes, amqp::ReplyCode::kNotAllowed)) return refusal;
+  if (Refusal refusal = AdmitMemory(bytes, amqp::ReplyCode::kNotAllowed)) {
+    refusal->cause = amqp::ReplyError::Cause::kConnectionLimit;
+    return refusal;
+  }
   const Admission admission = platform_.registry->AdmitConnection(topology, *principal_, vhost);
   const auto reached = [&](const std::string& what) {
-    return RefuseVhost(vhost,
-                       absl::StrCat(what, "connection limit (", admission.limit, ") is reached"));
+    return RefuseForLimit(
+        vhost, absl::StrCat(what, "connection limit (", admission.limit, ") is reached"));
   };
   switch (admission.verdict) {
     case Admission::kYes:

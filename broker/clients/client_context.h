@@ -60,7 +60,7 @@ class ClientContext : public Client {
   void AddTo(std::vector<ChannelCountersRow>* rows) const final;
   void AddTo(Counters* counters) const final;
   void SetBlocked(std::string_view reason) final;
-  void OnOutage(Outage outage) final;
+  void OnOutage(Outage outage) override;
   void OnPermissionsChanged() final;
   void OnExclusiveQueue() final { has_exclusive_queues_ = true; }
   void OnReply(const ReplyAddress& address, const base::Bytes& content) final;
@@ -71,6 +71,7 @@ class ClientContext : public Client {
   const ClientPlatform& platform() const { return platform_; }
   const ClientConfig& config() const { return *platform_.config; }
   const PrincipalPointer& principal() const { return principal_; }  // Null before the login.
+  virtual std::string_view client_id() const { return {}; }         // See AccessRequest.
   Counters* counters() const { return counters_; }                  // Of the shard and protocol.
   const std::shared_ptr<Auditor>& auditor();                        // Requires: logged in.
   std::string DistinctUser() const;  // See DistinctName(). Uses the topology.
@@ -205,6 +206,7 @@ class ClientContext : public Client {
   void SetDeadlinesOfPrincipal();
   Refusal Admit(const Topology& topology, const std::string& vhost, bool is_allowed);
   Refusal RefuseVhost(const std::string& vhost, const std::string& why) const;
+  Refusal RefuseForLimit(const std::string& vhost, const std::string& why) const;
   Actor ActorAs(std::string_view user) const;
   void Block(std::string_view reason);
   void Announce(std::string_view reason);

@@ -54,6 +54,7 @@ class ClientList final : public ClientRegistry {
   size_t size() const { return clients_.size(); }
 
   void SetAlarms(const Alarms& alarms);
+  const Alarms& alarms() const { return alarms_; }
   // Disconnects the clients of deleted users and vhosts; tells the others if permissions changed.
   void OnChanges(const std::vector<cluster::Change>& changes);
   // Disconnects the owner and the consumers of a queue that the cluster has deleted.

@@ -80,7 +80,7 @@ void ClientContext::AwaitConnectionRate(const std::string& vhost,
             [this, vhost, done = std::move(done)](const Refusal& refusal) mutable {
               is_logging_in_ = false;
               Wake();
-              done(refusal ? RefuseVhost(vhost, quota_->WhyStopped(Quota::kConnectionRate))
+              done(refusal ? RefuseForLimit(vhost, quota_->WhyStopped(Quota::kConnectionRate))
                            : std::nullopt);
             });
 }

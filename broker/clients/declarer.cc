@@ -421,11 +421,22 @@ void Declarer::DeleteExchange(const std::string& name, bool if_unused, ResultFn<
 // ---- Bindings -----------------------------------------------------------------------------------
 
 void Declarer::Bind(cluster::Binding binding, ResultFn<Changed> done) {
+  std::string key = binding.key;
+  BindFor(std::move(key), std::move(binding), std::move(done));
+}
+
+void Declarer::Unbind(cluster::Binding binding, ResultFn<Changed> done) {
+  std::string key = binding.key;
+  UnbindFor(std::move(key), std::move(binding), std::move(done));
+}
+
+void Declarer::BindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done) {
   Submit(
       cluster::AddBinding{InVhost(std::move(binding), client_.vhost())},
-      [this](const Topology& topology, const cluster::Command& command) -> Refusal {
+      [this, key = std::move(key)](const Topology& topology,
+                                   const cluster::Command& command) -> Refusal {
         const cluster::Binding& added = std::get<cluster::AddBinding>(command).binding;
-        if (Refusal refusal = CheckBinding(topology, added)) return refusal;
+        if (Refusal refusal = CheckBinding(topology, added, key)) return refusal;
         if (added.kind == cluster::DestinationKind::kQueue) return std::nullopt;
         // Any key can pass a binding: a message with CC or BCC keeps all of its keys.
         return access_.CheckForwarding(topology, added.destination, nullptr);
@@ -433,11 +444,11 @@ void Declarer::Bind(cluster::Binding binding, ResultFn<Changed> done) {
       std::move(done));
 }
 
-void Declarer::Unbind(cluster::Binding binding, ResultFn<Changed> done) {
+void Declarer::UnbindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done) {
   Submit(
       cluster::RemoveBinding{InVhost(std::move(binding), client_.vhost())},
-      [this](const Topology& topology, const cluster::Command& command) {
-        return CheckBinding(topology, std::get<cluster::RemoveBinding>(command).binding);
+      [this, key = std::move(key)](const Topology& topology, const cluster::Command& command) {
+        return CheckBinding(topology, std::get<cluster::RemoveBinding>(command).binding, key);
       },
       std::move(done));
 }
@@ -445,14 +456,15 @@ void Declarer::Unbind(cluster::Binding binding, ResultFn<Changed> done) {
 void Declarer::FindBindings(cluster::Binding like, ResultFn<Directory::Bindings> done) {
   like = InVhost(std::move(like), client_.vhost());
   access_.WhenDecided(
-      [this, like](const Topology& topology) { return CheckBinding(topology, like); },
+      [this, like](const Topology& topology) { return CheckBinding(topology, like, like.key); },
       [this, like, done = std::move(done)](Refusal refusal) mutable {
         if (refusal) return done(*std::move(refusal));
         client_.platform().directory->FindBindings(std::move(like), std::move(done));
       });
 }
 
-Refusal Declarer::CheckBinding(const Topology& topology, const cluster::Binding& binding) {
+Refusal Declarer::CheckBinding(const Topology& topology, const cluster::Binding& binding,
+                               std::string_view key) {
   const VhostView* const vhost = topology.FindVhost(binding.vhost);
   if (vhost == nullptr) return VhostIsDown(binding.vhost);
   const bool to_queue = binding.kind == cluster::DestinationKind::kQueue;
@@ -475,7 +487,7 @@ Refusal Declarer::CheckBinding(const Topology& topology, const cluster::Binding&
   }
   const ExchangeView* const source = vhost->FindExchange(binding.source);
   if (source == nullptr || source->kind() != ExchangeKind::kTopic) return std::nullopt;
-  return access_.CheckKey(topology, Right::kRead, binding.source, binding.key);
+  return access_.CheckKey(topology, Right::kRead, binding.source, key);
 }
 
 }  // namespace warren::broker

@@ -56,6 +56,9 @@ class Declarer {
 
   void Bind(cluster::Binding binding, ResultFn<Changed> done);
   void Unbind(cluster::Binding binding, ResultFn<Changed> done);
+  // The same for a binding whose key only encodes `key`, which the permission must allow.
+  void BindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done);
+  void UnbindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done);
   // See Directory::FindBindings(). Needs the permissions of Bind() (CVE-2026-61837).
   void FindBindings(cluster::Binding like, ResultFn<Directory::Bindings> done);
 
@@ -92,7 +95,8 @@ class Declarer {
   Refusal CheckQueue(const Topology& topology, const cluster::DeclareQueue& command,
                      bool is_server_named);
   Refusal CheckExchange(const Topology& topology, const cluster::DeclareExchange& command);
-  Refusal CheckBinding(const Topology& topology, const cluster::Binding& binding);
+  Refusal CheckBinding(const Topology& topology, const cluster::Binding& binding,
+                       std::string_view key);
   Refusal CheckSuperStream(const Topology& topology, const SuperStream& wanted);
   Refusal CheckTarget(const Topology& topology, Kind source_kind, const std::string& source,
                       const std::string& target, const std::string* key);

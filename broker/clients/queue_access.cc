@@ -20,7 +20,7 @@ Right RightFor(QueueUse::Kind use) {
 QueueAccess::QueueAccess(ClientContext* client, uint16_t channel, Listener* listener)
     : client_(*client),
       listener_(*listener),
-      cache_(&client->platform(), client->principal(), client->vhost()),
+      cache_(&client->platform(), client->principal(), client->vhost(), client->client_id()),
       declarer_(client, &cache_),
       channel_(channel) {}
 
@@ -66,6 +66,29 @@ bool QueueAccess::MayWriteExchange(const Topology& topology, std::string_view na
 
 bool QueueAccess::MayDeleteQueue(const Topology& topology, std::string_view name) {
   return cache_.Allows(topology, Right::kConfigure, AccessCache::Kind::kQueue, name);
+}
+
+void QueueAccess::Require(Needs needs, base::Callback<void(Refusal)> done) {
+  cache_.WhenDecided(
+      [this, needs = std::move(needs)](const Topology& topology) { return Check(topology, needs); },
+      std::move(done));
+}
+
+Refusal QueueAccess::Check(const Topology& topology, const Needs& needs) {
+  for (const auto& [right, keys] : {std::pair(Right::kWrite, &needs.published_keys),
+                                    std::pair(Right::kRead, &needs.bound_keys)}) {
+    for (const std::string& key : *keys) {
+      if (Refusal refusal = cache_.CheckRoute(topology, right, needs.exchange, key)) return refusal;
+    }
+  }
+  for (const auto& [right, names] : {std::pair(Right::kRead, &needs.read_queues),
+                                     std::pair(Right::kConfigure, &needs.deleted_queues)}) {
+    for (const std::string& name : *names) {
+      if (Refusal refusal = cache_.Check(topology, right, AccessCache::Kind::kQueue, name))
+        return refusal;
+    }
+  }
+  return std::nullopt;
 }
 
 // ---- Opening

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -61,6 +62,17 @@ class QueueAccess {
   bool MayWriteExchange(const Topology& topology, std::string_view name);
   bool MayDeleteQueue(const Topology& topology, std::string_view name);
 
+  // For a client that must have permissions before it uses them, or that resumes earlier uses.
+  struct Needs {
+    std::string exchange = {};
+    std::vector<std::string> published_keys = {};
+    std::vector<std::string> bound_keys = {};
+    std::vector<std::string> read_queues = {};
+    std::vector<std::string> deleted_queues = {};
+  };
+  void Require(Needs needs,
+               base::Callback<void(Refusal)> done);  // May call `done` during the call.
+
   // ---- Opening
 
   // For a Publisher, which routes each message and checks it itself. `counters` must outlive that.
@@ -103,6 +115,7 @@ class QueueAccess {
  private:
   bool Allows(const Topology& topology, QueueUse::Kind use, AccessCache::Kind kind,
               std::string_view name);
+  Refusal Check(const Topology& topology, const Needs& needs);
   void CheckUsesLater();
 
   ClientContext& client_;

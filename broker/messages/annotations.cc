@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/messages/message.h"
+#include "broker/messages/mqtt_envelope.h"
 #include "formats/amqp10/conversion/envelope.h"
 #include "formats/amqp10/conversion/names.h"
 #include "formats/amqp10/conversion/table_writer.h"
@@ -84,7 +85,7 @@ base::Bytes WithAnnotations(const base::Bytes& content, const base::Bytes& annot
   const std::string properties = AnnotateProperties(*message, added);
   MessageHead head = message->head();
   head.properties = properties;
-  head.envelope = new_envelope;
+  if (!mqtt::Envelope::IsIn(head.envelope)) head.envelope = new_envelope;
   return EncodeMessage(head, base::BytesChain(message->body()));
 }
 

@@ -29,7 +29,7 @@ struct MessageHead {
   // message. Never sent to consumers.
   std::string_view blind_keys = {};
   // If not empty, the message was published with another protocol, and `properties` are derived
-  // from this; see amqp10::Envelope. Requires: replication::kProtocolEnvelopes.
+  // from this; see amqp10::Envelope and mqtt::Envelope. Requires: replication::kProtocolEnvelopes.
   std::string_view envelope = {};
 };
 std::string JoinKeys(std::span<const std::string> keys);

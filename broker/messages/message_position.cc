@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/wire.h"
+#include "base/text/text.h"
 
 namespace warren::broker {
 namespace {
@@ -70,11 +71,16 @@ std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& heade
   const std::optional<int64_t> number = position->AsInteger();
   if (name == nullptr || name->empty() || name->size() > kQueueBytesMax) return std::nullopt;
   if (!number || *number < 0) return std::nullopt;
-  const uint64_t block = static_cast<uint64_t>(*number) / kWindow;
+  return StampOfPosition(*name, static_cast<uint64_t>(*number), owner);
+}
+
+queue::ProducerStamp StampOfPosition(std::string_view source, uint64_t position,
+                                     ProducerOwner owner) {
+  const uint64_t block = position / kWindow;
   queue::ProducerStamp stamp;
-  stamp.producer = ProducerId(owner, absl::StrCat(*name, "/", block % kProducers));
+  stamp.producer = ProducerId(owner, absl::StrCat(base::Text(source), "/", block % kProducers));
   stamp.epoch = block / kProducers;
-  stamp.sequence = static_cast<uint64_t>(*number) % kWindow + 1;  // The window begins with 1.
+  stamp.sequence = position % kWindow + 1;  // The window begins with 1.
   return stamp;
 }
 

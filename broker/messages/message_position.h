@@ -69,5 +69,8 @@ base::Bytes ProducerId(ProducerOwner owner, std::string_view name);
 //   epoch      0          | 0             | ... |   0   | 1
 std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& headers,
                                                     ProducerOwner owner);
+// Requires: `source` is short.
+queue::ProducerStamp StampOfPosition(std::string_view source, uint64_t position,
+                                     ProducerOwner owner);
 
 }  // namespace warren::broker

@@ -2,6 +2,7 @@
 
 #include "amqp/wire.h"
 #include "base/status_macros.h"
+#include "broker/messages/mqtt_envelope.h"
 #include "formats/amqp10/conversion/envelope.h"
 #include "formats/amqp10/conversion/from_amqp091.h"
 #include "formats/amqp10/conversion/to_amqp091.h"
@@ -36,6 +37,10 @@ std::string MarkSections(std::string_view properties, bool has_sections) {
         return true;
       });
   return view.WithHeaders(fields);
+}
+
+bool HasEnvelopeOfSections(const MessageHead& head) {
+  return !head.envelope.empty() && !mqtt::Envelope::IsIn(head.envelope);
 }
 
 base::Bytes ToSections(const MessageHead& head, const base::BytesChain& body) {

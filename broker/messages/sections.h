@@ -26,6 +26,8 @@ bool HasSections(std::string_view properties);
 // Returns the properties with the header, or without it.
 std::string MarkSections(std::string_view properties, bool has_sections);
 
+// Returns whether the message was published with AMQP 1.0.
+bool HasEnvelopeOfSections(const MessageHead& head);
 // Returns the message as a consumer of AMQP 1.0 gets it, without the counts of deliveries.
 base::Bytes ToSections(const MessageHead& head, const base::BytesChain& body);
 

@@ -78,7 +78,8 @@ class Directory {
   virtual void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                           ResultFn<MessagesGone> done) = 0;
 
-  // Returns the bindings that differ from `like` at most in their arguments.
+  // Returns the bindings that differ from `like` at most in their arguments. If `like` has no
+  // source, returns all bindings to its destination.
   using Bindings = std::vector<std::shared_ptr<const cluster::Binding>>;
   virtual void FindBindings(cluster::Binding like, ResultFn<Bindings> done) = 0;
   // For all other commands: exchanges, bindings, users, policies and so on.

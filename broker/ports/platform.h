@@ -32,6 +32,10 @@
 
 namespace warren::broker {
 
+namespace mqtt {
+class Store;
+}  // namespace mqtt
+
 class AuditSink;
 class Authenticator;
 class ExchangeWatchers;
@@ -94,6 +98,8 @@ struct ClientConfig {
   cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
   uint32_t super_stream_partitions_max = 1000;
   Interceptors interceptors;
+  uint64_t retained_messages_max = 1'000'000;  // Of MQTT, in each vhost.
+  uint64_t retained_bytes_max = uint64_t{1} << 30;
 
   // ---- Set by the shard
   amqp::Table server_properties;
@@ -121,6 +127,7 @@ struct ClientPlatform {
   ExchangeWatchers* exchange_watchers = nullptr;
   Converters* converters = nullptr;
   Latencies* latencies = nullptr;
+  mqtt::Store* mqtt = nullptr;
   std::function<Counters*(std::string_view protocol)> counters;  // See Protocol::label.
   // Returns whether the only node of the queue is down. Null: never.
   std::function<bool(const cluster::Queue&)> is_down;

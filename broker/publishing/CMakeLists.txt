@@ -5,7 +5,7 @@ warren_library(
     publisher_queues.cc publisher_quota.cc reply_to.cc vhost_turns.cc
   DEPS
     warren::amqp warren::base warren::broker_access warren::broker_limits warren::broker_message warren::broker_ports
-    warren::queue warren::topology absl::btree absl::cleanup absl::flat_hash_map
+    warren::queue warren::topology absl::btree absl::cleanup absl::flat_hash_map absl::flat_hash_set
     absl::inlined_vector absl::status absl::statusor absl::strings)
 
 warren_test(

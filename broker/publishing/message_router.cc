@@ -1,11 +1,17 @@
 #include "broker/publishing/message_router.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
+
+#include "amqp/wire.h"
 #include "broker/limits/fan_out.h"
+#include "broker/messages/mqtt_topic.h"
+#include "cluster/catalog/records/mqtt_names.h"
 
 namespace warren::broker {
 namespace {
@@ -63,8 +69,42 @@ size_t RoutingResult::queue_count() const {
   return count;
 }
 
-RoutingResult MessageRouter::Route(const Topology& topology, const VhostView& vhost,
-                                   const ExchangeView& exchange, const Publication& publication) {
+// See mqtt::KeysOf().
+RoutingResult MessageRouter::RouteByTopic(const Topology& topology, const VhostView& vhost,
+                                          const ExchangeView& exchange,
+                                          const Publication& publication) {
+  const std::optional<mqtt::Envelope> envelope = mqtt::Envelope::Of(publication.head);
+  const bool has_one_key = !envelope || (envelope->topic.size() <= amqp::kShortStringMax &&
+                                         envelope->topic.find('.') == std::string_view::npos);
+  if (has_one_key || !envelope->HasTopicOf(publication.head))
+    return RouteByKeys(topology, vhost, exchange, publication);
+  const std::vector<std::string> of_topic = mqtt::KeysOf(envelope->topic);
+  std::vector<std::string_view> keys(publication.keys.begin(), publication.keys.end());
+  keys.front() = of_topic.front();
+  Publication whole = publication;
+  whole.keys = keys;
+  RoutingResult result = RouteByKeys(topology, vhost, exchange, whole);
+  if (result.copies.size() != 1 || result.copies.front().message.delay > 0) return result;
+
+  keys.assign(of_topic.begin() + 1, of_topic.end());
+  Search search(topology, vhost, {.keys = keys, .properties = &publication.properties}, &buffer_);
+  const bool is_found = search.Follow(exchange);
+  result.steps += search.steps();
+  if (!is_found) return {.copies = {}, .steps = result.steps};
+  RoutedMessage::Queues& queues = result.copies.front().queues;
+  const absl::flat_hash_set<const QueuePointer*> known(queues.begin(), queues.end());
+  const std::vector<std::string>* const only = publication.only_queues;
+  for (const QueuePointer* const queue : buffer_.queues()) {
+    const bool is_wanted = only == nullptr || std::ranges::binary_search(*only, (*queue)->name);
+    if (is_wanted && cluster::IsMqttQueue((*queue)->name) && !known.contains(queue))
+      queues.push_back(queue);
+  }
+  return result;
+}
+
+RoutingResult MessageRouter::RouteByKeys(const Topology& topology, const VhostView& vhost,
+                                         const ExchangeView& exchange,
+                                         const Publication& publication) {
   RoutingResult result;
   Search search(topology, vhost,
                 {.keys = publication.keys,

@@ -14,6 +14,7 @@
 #include "amqp/properties.h"
 #include "base/bytes_chain.h"
 #include "broker/messages/message.h"
+#include "broker/messages/mqtt_envelope.h"
 #include "broker/publishing/exchange_traffic.h"
 #include "broker/publishing/vhost_turns.h"
 #include "broker/routing/recent_history.h"
@@ -80,7 +81,11 @@ class MessageRouter {
 
   // `vhost` and `exchange` must belong to `topology`.
   RoutingResult Route(const Topology& topology, const VhostView& vhost,
-                      const ExchangeView& exchange, const Publication& publication);
+                      const ExchangeView& exchange, const Publication& publication) {
+    return mqtt::Envelope::IsIn(publication.head.envelope)
+               ? RouteByTopic(topology, vhost, exchange, publication)
+               : RouteByKeys(topology, vhost, exchange, publication);
+  }
 
   // The messages published to each exchange, counted by the publishers.
   ExchangeCounters& counters() { return counters_; }
@@ -90,6 +95,10 @@ class MessageRouter {
   using Exchanges = std::span<const ExchangeView* const>;
   class Search;
 
+  RoutingResult RouteByKeys(const Topology& topology, const VhostView& vhost,
+                            const ExchangeView& exchange, const Publication& publication);
+  RoutingResult RouteByTopic(const Topology& topology, const VhostView& vhost,
+                             const ExchangeView& exchange, const Publication& publication);
   void RouteWithDelays(const Publication& publication, Search* search, RoutingResult* result);
   void AddCopy(const Publication& publication, std::span<const QueuePointer* const> queues,
                Exchanges with_history, RoutingResult* result);

@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "broker/access/user_names.h"
 #include "broker/limits/fan_out.h"
+#include "broker/messages/mqtt_envelope.h"
 #include "broker/ports/availability.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
@@ -215,6 +216,7 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   if (!described.ok()) return Checked::Refuse(ReplyCode::kPreconditionFailed, described.status());
   checked->description = *std::move(described);
   checked->description.delay = message.delay;
+  if (message.stamp != nullptr) checked->description.producer = *message.stamp;
   if (checked->is_moved()) {
     // The queue remembers the id if the message was here before it moved away.
     checked->description.deduplication_id = {};
@@ -335,7 +337,8 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
                    : topology.IsRouteEarly(*exchange_.vhost, *exchange_.view))) {
     return RefuseUntilRestored(message);
   }
-  if (queues == 0) {
+  // A topic of MQTT needs no subscribers.
+  if (queues == 0 && !mqtt::Envelope::IsIn(message.envelope)) {
     ++(message.mandatory ? counters.unroutable_returned : counters.unroutable_dropped);
     ++(message.mandatory ? traffic.unroutable_returned : traffic.unroutable_dropped);
     RecordLoss(message, message.mandatory ? LossReason::kReturned : LossReason::kUnroutable, "");

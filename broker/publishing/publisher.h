@@ -50,6 +50,8 @@ struct ClientMessage {
   bool waits_at_quota = false;     // Otherwise a full vhost refuses it, if it wants a confirm.
   std::string_view envelope = {};  // See MessageHead.
   queue::Span delay = 0;           // Until its queues make it available.
+  // If not null, it replaces the stamp in the headers. Only the broker may choose it.
+  const queue::ProducerStamp* stamp = nullptr;
 
   uint64_t size() const { return body.size() + envelope.size(); }  // See Message::size().
 };

@@ -43,6 +43,7 @@ void ClientServices::Provide(ClientPlatform* platform) {
   platform->exchange_watchers = &exchange_watchers_;
   platform->converters = &converters_;
   platform->latencies = &latencies_;
+  platform->mqtt = &shared_->mqtt;
 }
 
 void ClientServices::UpdateServerProperties(const Topology& topology) {

@@ -86,6 +86,11 @@ void NodeTasks::Tick() {
   remover_.Tick();
 }
 
+mqtt::Duties NodeTasks::DutiesForMqtt() {
+  if (!remover_.IsInCharge()) return {};
+  return {.is_in_charge = true, .lost_nodes = remover_.FindLostNodes()};
+}
+
 // Half of the memory at which the alarm starts. Operators lower that limit to block publishers, and
 // consumers must still be able to connect.
 void NodeTasks::SetDefaultMemoryQuota(const AlarmState::Seen& seen) {

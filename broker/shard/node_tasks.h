@@ -43,6 +43,7 @@ class NodeTasks {
   ~NodeTasks();
 
   void Tick();
+  mqtt::Duties DutiesForMqtt();
 
   ResourceMonitor& resources() { return resources_; }
   ClusterStateMonitor& members() { return members_; }

@@ -228,6 +228,8 @@ void ShardBroker::BeginClients() {
   platform_.incarnation = shared_->node->identity().incarnation;
   platform_.cluster = UniqueClusterName(shared_->node->identity());
   platform_.shard = number_;
+  if (shared_->node->ShardOfGroup(kCatalogGroup) == number_)
+    shared_->mqtt.Begin(&platform_, shared_->logger);
   shard_->SetNoteTaker([this](replication::NodeId from, const base::Bytes& note) {
     if (TakeCountNote(from, note, &shared_->counts) || flow_source_->TakeNote(from, note)) return;
     if (shared_->quotas.OnNote(from, note.view())) return;
@@ -281,7 +283,15 @@ void ShardBroker::Tick() {
   std::erase_if(ending_queues_, [this](const auto& each) { return !shard_->Find(each.first); });
   if (serves_) quota_meter_->Tick();
   FollowSite();
-  if (shared_->catalog->shard() == number_) tasks_->Tick();
+  if (shared_->catalog->shard() != number_) return;
+  tasks_->Tick();
+  if (serves_ && is_active_site_) {
+    mqtt::Duties duties = tasks_->DutiesForMqtt();
+    duties.has_alarm = clients_.alarms().any();
+    shared_->mqtt.Tick(duties);
+  } else {
+    shared_->mqtt.CloseAll();
+  }
 }
 
 template <typename Task>

@@ -18,6 +18,7 @@
 #include "broker/limits/connection_counts.h"
 #include "broker/limits/login_throttle.h"
 #include "broker/limits/vhost_quotas.h"
+#include "broker/mqtt/store.h"
 #include "broker/settings/config.h"
 #include "broker/shard/reply_consumers.h"
 #include "replication/sharded_node.h"
@@ -43,6 +44,7 @@ struct SharedState {
   LossLedger losses;
   LoginThrottle logins;
   ReplyConsumers replies;
+  mqtt::Store mqtt;
   AlarmState alarms;
   std::atomic<uint64_t> unfinished_bytes = 0;      // See UnfinishedBodies.
   std::atomic<uint64_t> recent_entries_total = 0;  // See FlowSource.

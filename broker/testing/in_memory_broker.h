@@ -65,6 +65,7 @@ class InMemoryBroker {
   // Runs the task in the next turn.
   void Defer(absl::AnyInvocable<void()> task) { deferred_.push_back(std::move(task)); }
   void UseHandles(QueueHandles* other) { platform_.handles = other; }  // For clients only.
+  void UseMqtt(mqtt::Store* store) { platform_.mqtt = store; }
   void Trace(Tracer* tracer) { platform_.tracer = tracer; }
   void TakeDown(std::string queue) {  // Simulates that the queue's node is down.
     platform_.is_down = [name = std::move(queue)](const cluster::Queue& asked) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "broker/topology/vhost_view.h"
+#include "cluster/catalog/records/mqtt_names.h"
 
 namespace warren::broker {
 namespace {
@@ -18,7 +19,8 @@ uint64_t StepsOfKeys(std::span<const std::string_view> keys) {
 
 // A message in a waiting queue would become a dead letter of another queue, with a forged x-death.
 bool TakesMessages(const cluster::Queue& queue) {
-  return !queue.name.starts_with("amq.dead-letters-");
+  return !queue.name.starts_with("amq.") ||
+         (!queue.name.starts_with("amq.dead-letters-") && queue.name != cluster::kMqttStateStream);
 }
 
 }  // namespace

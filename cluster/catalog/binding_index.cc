@@ -101,6 +101,7 @@ std::vector<std::shared_ptr<const Binding>> BindingIndex::ToDestination(
 
 std::vector<std::shared_ptr<const Binding>> BindingIndex::WithAnyArguments(
     const Binding& like) const {
+  if (like.source.empty()) return ToDestination(like.kind, like.destination);
   std::vector<std::shared_ptr<const Binding>> found;
   for (auto at = by_source_.lower_bound(like); at != by_source_.end(); ++at) {
     const Binding& each = **at;

@@ -33,7 +33,8 @@ class BindingIndex {
   std::vector<std::shared_ptr<const Binding>> FromSource(std::string_view source) const;
   std::vector<std::shared_ptr<const Binding>> ToDestination(DestinationKind kind,
                                                             std::string_view destination) const;
-  // Returns the bindings that differ from `like`, which has no arguments, only in these.
+  // Returns the bindings that differ from `like`, which has no arguments, only in these. If it has
+  // no source, returns ToDestination().
   std::vector<std::shared_ptr<const Binding>> WithAnyArguments(const Binding& like) const;
   void ForEach(absl::FunctionRef<void(const std::shared_ptr<const Binding>&)> visit) const;
 

@@ -12,6 +12,7 @@
 #include "base/text/utf8.h"
 #include "cluster/access/password.h"
 #include "cluster/catalog/records/limits.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/catalog/records/site.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
@@ -119,7 +120,7 @@ class Sections {
       AddPolicy(*compiled.policy);
     }
     for (const auto& [name, queue] : content.queues) {
-      if (!queue->owner) AddQueue(*queue);
+      if (!queue->owner && name != kMqttStateStream) AddQueue(*queue);
     }
     for (const auto& [name, exchange] : content.exchanges) {
       if (!name.empty() && !name.starts_with("amq.")) AddExchange(*exchange);

@@ -30,7 +30,7 @@ std::optional<PositionWriter> PositionsFor(const Consumer* consumer,
 
 // Only the broker may set the header, so it is removed from a message without an envelope.
 base::Bytes WithSectionsAsBody(const Message& message) {
-  const bool has_sections = !message.envelope().empty();
+  const bool has_sections = HasEnvelopeOfSections(message.head());
   const base::BytesChain body(message.body());
   const std::string properties = MarkSections(message.properties(), has_sections);
   return EncodeMessage({.exchange = {}, .routing_key = {}, .properties = properties},

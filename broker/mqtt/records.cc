@@ -1,0 +1,100 @@
+#include "broker/mqtt/records.h"
+
+#include "absl/strings/str_cat.h"
+
+#include "amqp/wire.h"
+#include "base/coding.h"
+#include "base/text/text.h"
+#include "cluster/access/fingerprint.h"
+#include "cluster/catalog/records/mqtt_names.h"
+
+namespace warren::broker::mqtt {
+namespace {
+
+void PutWill(const Will& will, std::string* out) {
+  base::PutFixed32(out, will.delay_seconds);
+  base::PutLengthPrefixed(out, will.user);
+  *out += will.message.view();
+}
+
+Will ReadWill(const base::Bytes& all, base::Reader* reader) {
+  Will will{.delay_seconds = reader->Fixed32().value_or(0),
+            .user = std::string(reader->LengthPrefixed().value_or(""))};
+  will.message = all.Slice(all.size() - reader->remaining());
+  return will;
+}
+
+std::string QueueNamed(std::string_view name, const char* suffix) {
+  constexpr size_t kKeptBytes = 200;
+  std::string whole = absl::StrCat(cluster::kMqttQueuePrefix, base::Text(name), suffix);
+  if (whole.size() <= amqp::kShortStringMax) return whole;
+  size_t kept = kKeptBytes;
+  while ((static_cast<uint8_t>(name[kept]) & 0xc0) == 0x80 && kept > 0) --kept;
+  return absl::StrCat(cluster::kMqttQueuePrefix, base::Text(name.substr(0, kept)), "-",
+                      absl::Hex(cluster::Fingerprint({}, name)), suffix);
+}
+
+}  // namespace
+
+std::string RowKey(char kind, std::string_view name) { return kind + std::string(name); }
+
+std::string RowPrefix(char kind, std::string_view client_id) {
+  return RowKey(kind, client_id) + '\0';
+}
+
+std::string SessionRecord::Encode() const {
+  std::string out;
+  base::PutFixed64(&out, origin);
+  for (const uint64_t each :
+       {owner.node.value(), owner.incarnation.value(), owner.connection, left_ms})
+    base::PutVarint64(&out, each);
+  base::PutFixed32(&out, expiry_seconds);
+  base::PutFixed8(&out, is_ending ? 1 : 0);
+  base::PutLengthPrefixed(&out, user);
+  if (will) PutWill(*will, &out);
+  return out;
+}
+
+SessionRecord SessionRecord::Decode(const base::Bytes& bytes) {
+  base::Reader reader(bytes.view());
+  SessionRecord record{.origin = reader.Fixed64().value_or(0),
+                       .owner = {.node = cluster::NodeId(reader.Varint64().value_or(0)),
+                                 .incarnation = cluster::Incarnation(reader.Varint64().value_or(0)),
+                                 .connection = reader.Varint64().value_or(0)}};
+  record.left_ms = reader.Varint64().value_or(0);
+  record.expiry_seconds = reader.Fixed32().value_or(0);
+  record.is_ending = reader.Fixed8() == 1;
+  record.user = reader.LengthPrefixed().value_or("");
+  if (reader.remaining() > 0) record.will = ReadWill(bytes, &reader);
+  return reader.ok() ? record : SessionRecord{.expiry_seconds = kNeverExpires};
+}
+
+std::string DueWill::Encode() const {
+  std::string out;
+  base::PutFixed64(&out, origin);
+  base::PutFixed64(&out, series);
+  PutWill(will, &out);
+  return out;
+}
+
+DueWill DueWill::Decode(const base::Bytes& bytes) {
+  base::Reader reader(bytes.view());
+  const DueWill due{.origin = reader.Fixed64().value_or(0),
+                    .series = reader.Fixed64().value_or(0),
+                    .will = ReadWill(bytes, &reader)};
+  return reader.ok() ? due : DueWill();
+}
+
+std::string QueueOfSession(std::string_view client_id, uint8_t qos) {
+  return QueueNamed(client_id, qos == 0 ? "qos0" : "qos1");
+}
+
+std::string QueueOfShare(std::string_view shared_filter) {
+  return QueueNamed(shared_filter, "-shared");
+}
+
+bool IsQueueOfShare(const cluster::Queue& queue) {
+  return cluster::IsMqttQueue(queue.name) && queue.arguments.view().Has(kShareArgument);
+}
+
+}  // namespace warren::broker::mqtt

@@ -1,0 +1,54 @@
+// VhostContext: what the parts of a vhost's state share.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/logging/logger.h"
+#include "broker/limits/vhost_quota.h"
+#include "broker/messages/message_position.h"
+#include "broker/mqtt/requests.h"
+#include "broker/mqtt/table.h"
+#include "broker/ports/platform.h"
+
+namespace warren::broker::mqtt {
+
+struct VhostContext {
+  // The version of a row is a position, by which queues recognise a repeated message. A restored
+  // stream can repeat versions, and queues refuse a producer that was idle for a week. So positions
+  // belong to a series, which changes with each table and every few days.
+  uint64_t Series() const {
+    return first_series + static_cast<uint64_t>(platform.now().SinceZero() / absl::Hours(5 * 24));
+  }
+  static queue::ProducerStamp StampOf(uint64_t series, uint64_t version) {
+    return StampOfPosition(absl::StrCat("mqtt-", absl::Hex(series)), version, ProducerOwner());
+  }
+
+  QueuePointer FindQueue(std::string_view name) const {
+    const VhostView* const view = platform.topology()->FindVhost(vhost);
+    const QueuePointer* const queue = view == nullptr ? nullptr : view->FindQueue(name);
+    return queue == nullptr ? nullptr : *queue;
+  }
+
+  const ClientPlatform& platform;
+  const std::string vhost;
+  const base::Logger logger;
+  const std::shared_ptr<VhostQuota> quota;  // May be null.
+  const uint64_t origin;                    // See SessionRecord.
+  const uint64_t first_series;
+  Table& table;
+  Duties duties = {};
+};
+
+// Returns a callback for Table::Write() that answers a request.
+inline Table::WrittenFn Answering(AnswerFn<Done> done) {
+  return [done = std::move(done)](const absl::StatusOr<uint64_t>& written) mutable {
+    written.ok() ? done(Done()) : done(written.status());
+  };
+}
+
+}  // namespace warren::broker::mqtt
