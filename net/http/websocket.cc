@@ -106,6 +106,11 @@ class WebSocket final : public Conversation {
     size_t empty_frames = 0;
     while (inner_ != nullptr && !rest.empty() && WantsToRead()) {
       const bool is_head = payload_left_ == 0;
+      // The inner conversation may want to finish the preceding messages.
+      if (is_head && (rest.front() & 0x0f) == kClose && rest.size() < bytes.size()) {
+        inner_->Flush();
+        if (!WantsToRead()) break;
+      }
       const bool was_fragmented = is_fragmented_;
       const size_t consumed = is_head ? OnFrame(rest, &wanted) : OnPayload(rest);
       if (consumed == 0) break;

@@ -1,0 +1,362 @@
+#include "protocols/mqtt/session.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/access/authenticator.h"
+#include "broker/messages/mqtt_topic.h"
+#include "broker/routing/stable_hash.h"
+#include "protocols/refused_messages.h"
+
+namespace warren::broker::mqtt {
+namespace {
+
+constexpr uint8_t kQueuesOfSession = 2;  // For QoS 0, and for the others.
+
+Error ErrorOf(Eviction why) {
+  if (why == Eviction::kTakenOver)
+    return {Reason::kTakenOver, "another connection has taken the client id"};
+  if (why == Eviction::kEnded)
+    return {Reason::kAdministrative,
+            "an operator has deleted the session, or the cluster has given up this node"};
+  return {Reason::kUnavailable, "the node has lost the state of the session"};
+}
+
+}  // namespace
+
+MqttSession::MqttSession(Connection* connection)
+    : ClientChannel(connection, 1),
+      connection_(*connection),
+      publisher_hash_(StableHash(connection->client_id())),
+      memory_(ChargeMemory(connection->quota())) {}
+
+QueuePointer MqttSession::FindQueue(const std::string& name) const {
+  const VhostView* const vhost = connection_.platform().topology()->FindVhost(connection_.vhost());
+  const QueuePointer* const queue = vhost == nullptr ? nullptr : vhost->FindQueue(name);
+  return queue == nullptr ? nullptr : *queue;
+}
+
+void MqttSession::SetPart(std::string name, std::optional<std::string> value,
+                          base::Callback<void(const queue::ProducerStamp&)> then) {
+  store().SetPart(connection_.vhost(), connection_.id(), std::move(name), std::move(value),
+                  WhenStored<queue::ProducerStamp>(std::move(then)));
+}
+
+void MqttSession::CheckReading(std::string key, base::Callback<void(Refusal)> done) {
+  access().Require({.exchange = connection_.mqtt_config().exchange, .bound_keys = {std::move(key)}},
+                   std::move(done));
+}
+
+// ---- Opening
+
+void MqttSession::Open(const std::optional<Publish>& will) {
+  std::optional<Will> stored;
+  if (will) {
+    const Published message = Published::From(*will, base::Bytes::Copy(will->payload),
+                                              publisher_hash_, connection_.platform().wall_now());
+    const Principal& user = *connection_.principal();
+    will_key_ = message.key;
+    stored = Will{.message = message.Encode(connection_.mqtt_config().exchange),
+                  .delay_seconds = will->properties.Number(PropertyId::kWillDelay).value_or(0),
+                  .user = user.backend() == kInternalBackend ? OwnerName(user) : ""};
+  }
+  Inspect([this, stored = std::move(stored)]() mutable {
+    access().Require({.deleted_queues = {QueueOfSession(connection_.client_id(), 1)}},
+                     [this, stored = std::move(stored)](const Refusal& refusal) mutable {
+                       Take(std::move(stored), /*may_displace_users=*/!refusal);
+                     });
+  });
+}
+
+// Loads the subscriptions of the earlier session, and checks that this user may take it over.
+void MqttSession::Inspect(base::Callback<void()> then) {
+  subscriptions_ = Subscriptions();
+  LoadSubscriptions(
+      connection_.terms().is_clean ? kQueuesOfSession : 0,
+      [this, then = std::move(then)]() mutable {
+        QueueAccess::Needs needs = NeedsOfSubscriptions();
+        if (!will_key_.empty()) needs.published_keys = {will_key_};
+        for (uint8_t qos = 0; qos < kQueuesOfSession; ++qos) {
+          const std::string name = QueueOfSession(connection_.client_id(), qos);
+          if (FindQueue(name) == nullptr) continue;
+          needs.deleted_queues.push_back(name);  // At the latest when the session expires.
+          if (!connection_.terms().is_clean) needs.read_queues.push_back(name);
+        }
+        access().Require(std::move(needs),
+                         [this, then = std::move(then)](const Refusal& refusal) mutable {
+                           refusal ? connection_.Fail(*refusal) : then();
+                         });
+      });
+}
+
+void MqttSession::LoadSubscriptions(uint8_t qos, base::Callback<void()> then) {
+  if (qos == kQueuesOfSession) return then();
+  cluster::Binding like;
+  like.vhost = connection_.vhost();
+  like.destination = QueueOfSession(connection_.client_id(), qos);
+  if (FindQueue(like.destination) == nullptr) return LoadSubscriptions(qos + 1, std::move(then));
+  connection_.platform().directory->FindBindings(
+      std::move(like), Guard([this, qos, then = std::move(then)](
+                                 const DirectoryResult<Directory::Bindings>& found) mutable {
+        if (const Refusal refusal = RefusalOf(found)) return connection_.Fail(*refusal);
+        for (const auto& binding : std::get<Directory::Bindings>(found)) {
+          std::optional<Subscription> loaded =
+              Subscription::FromBinding(*binding, connection_.client_id());
+          if (!loaded || binding->source != connection_.mqtt_config().exchange ||
+              !subscriptions_.HasRoomFor(*loaded))
+            continue;
+          if (const Subscription* const twin = subscriptions_.Find(loaded->name))
+            loaded->bindings.insert(loaded->bindings.end(), twin->bindings.begin(),
+                                    twin->bindings.end());
+          subscriptions_.Put(*std::move(loaded));
+        }
+        LoadSubscriptions(qos + 1, std::move(then));
+      }));
+}
+
+QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {
+  QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange};
+  for (const auto& [name, each] : subscriptions_.all())
+    needs.bound_keys.push_back(KeyOf(each.filter()));
+  return needs;
+}
+
+void MqttSession::Take(std::optional<Will> will, bool may_displace_users) {
+  const Terms& terms = connection_.terms();
+  has_claimed_ = true;
+  store().Take(connection_.vhost(),
+               {.client_id = terms.client_id,
+                .connection = connection_.id(),
+                .is_clean = terms.is_clean,
+                .user = connection_.user(),
+                .may_displace_users = may_displace_users,
+                .expiry_seconds = terms.expiry_seconds,
+                .will = std::move(will),
+                .evicted = OnShard<Eviction>(connection_.platform(), Guard([this](Eviction why) {
+                                               connection_.Fail(ErrorOf(why));
+                                             }))},
+               WhenStored<Claimed>([this](Claimed claimed) { OnTaken(std::move(claimed)); }));
+}
+
+// The earlier connection may have subscribed since the first inspection.
+void MqttSession::OnTaken(Claimed claimed) {
+  Inspect([this, claimed = std::move(claimed)] {
+    const auto is_stored_queue = [this](uint8_t qos) {
+      const QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
+      return queue != nullptr && !queue->owner;
+    };
+    const bool resumes =
+        claimed.past == Claimed::Past::kResumed ||
+        (claimed.past == Claimed::Past::kNone && (is_stored_queue(0) || is_stored_queue(1)));
+    if (!resumes) return DeleteOldQueues(0);
+    std::vector<Subscription> shared;
+    for (const Part& part : claimed.parts) {
+      receiver_.Resume(part);
+      sender_.Resume(part);
+      if (part.name.starts_with(kQueuePart)) CheckQueue(part);
+      if (!part.name.starts_with(kSharedPart)) continue;
+      if (std::optional<Subscription> each = Subscription::FromPart(part.value))
+        shared.push_back(*std::move(each));
+    }
+    ChargeSubscriptions();
+    ResumeQueues(0, std::move(shared));
+  });
+}
+
+// The client must subscribe again. The messages of its other queue stay.
+void MqttSession::CheckQueue(const Part& part) {
+  const std::string name =
+      QueueOfSession(connection_.client_id(), part.name.ends_with('0') ? 0 : 1);
+  if (FindQueue(name) != nullptr) return;
+  has_lost_queue_ = true;
+  ReportError(amqp::Refuse(amqp::ReplyCode::kNotFound,
+                           absl::StrCat("the session has lost its queue '", name, "'")));
+}
+
+// The Declarer would refuse an exclusive queue of the earlier connection.
+void MqttSession::DeleteOldQueues(uint8_t qos) {
+  if (qos == kQueuesOfSession) {
+    subscriptions_ = Subscriptions();
+    farewell_.sends_will = true;
+    connection_.Accept(/*has_session=*/false);
+    return sender_.Start();
+  }
+  QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
+  if (queue == nullptr) return DeleteOldQueues(qos + 1);
+  connection_.platform().directory->DeleteQueueAs(
+      connection_.user(), std::move(queue), {},
+      Guard([this, qos](const DirectoryResult<MessagesGone>& result) {
+        const Refusal refusal = RefusalOf(result);
+        refusal ? connection_.Fail(*refusal) : DeleteOldQueues(qos + 1);
+      }));
+}
+
+void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
+  if (qos < kQueuesOfSession) {
+    const QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
+    if (queue == nullptr) return ResumeQueues(qos + 1, std::move(shared));
+    return StartConsumer(
+        queue, [this, qos, shared = std::move(shared)](const Refusal& refusal) mutable {
+          refusal ? connection_.Fail(*refusal) : ResumeQueues(qos + 1, std::move(shared));
+        });
+  }
+  if (shared.empty()) {
+    farewell_.sends_will = true;
+    connection_.Accept(/*has_session=*/!has_lost_queue_);
+    for (uint8_t each = 0; each < kQueuesOfSession && has_lost_queue_; ++each) {
+      if (FindQueue(QueueOfSession(connection_.client_id(), each)) == nullptr)
+        SetPart({kQueuePart, each == 0 ? '0' : '1'}, std::nullopt, nullptr);
+    }
+    return sender_.Start();
+  }
+  Subscription next = std::move(shared.back());
+  shared.pop_back();
+  Add(std::move(next), [this, shared = std::move(shared)](const Refusal& refusal) mutable {
+    refusal ? connection_.Fail(*refusal) : ResumeQueues(kQueuesOfSession, std::move(shared));
+  });
+}
+
+// ---- Packets
+
+void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
+  const Type type = header.type();
+  const Version version = connection_.terms().version;
+  if (type == Type::kPublish) return OnPublish(header.first, body);
+  if (type == Type::kPingreq && body.empty())
+    return connection_.Send(PacketWriter(Type::kPingresp));
+  connection_.CountParsing(body.size());
+  if (type == Type::kSubscribe || type == Type::kUnsubscribe) {
+    const Decoded<FilterList> decoded = DecodeFilters(type, body.view(), version);
+    if (const auto* const error = std::get_if<Error>(&decoded)) return connection_.Fail(*error);
+    request_ =
+        std::make_unique<Request>(Request{.body = body, .filters = std::get<FilterList>(decoded)});
+    is_busy_ = true;
+    return NextFilter();
+  }
+  if ((type < Type::kPuback || type > Type::kPubcomp) && type != Type::kDisconnect) {
+    return connection_.Fail(
+        Error{Reason::kProtocolError,
+              absl::StrCat("a packet of type ", static_cast<int>(type), " is not expected")});
+  }
+  const Decoded<Acknowledgement> decoded = DecodeAcknowledgement(type, body.view(), version);
+  if (const auto* const error = std::get_if<Error>(&decoded)) return connection_.Fail(*error);
+  OnAcknowledgement(type, std::get<Acknowledgement>(decoded));
+}
+
+void MqttSession::OnAcknowledgement(Type type, const Acknowledgement& packet) {
+  if (type == Type::kDisconnect) return OnDisconnect(packet);
+  type == Type::kPubrel ? receiver_.OnRelease(packet.id) : sender_.OnAcknowledgement(type, packet);
+}
+
+void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
+  const auto refuse = [this](const Error& error) {
+    RecordRefused(connection_, 1, error.text);
+    connection_.Fail(error);
+  };
+  Decoded<Publish> decoded = DecodePublish(first, body.view(), connection_.terms().version);
+  if (const auto* const error = std::get_if<Error>(&decoded)) return refuse(*error);
+  auto& packet = std::get<Publish>(decoded);
+  connection_.CountParsing(body.size() - packet.payload.size());
+  if (const std::optional<uint32_t> alias = packet.properties.Number(PropertyId::kTopicAlias)) {
+    if (*alias == 0 || *alias > connection_.mqtt_config().topic_aliases_max)
+      return refuse(
+          {Reason::kInvalidTopicAlias, absl::StrCat("topic alias ", *alias, " is out of range")});
+    aliases_.resize(std::max<size_t>(aliases_.size(), *alias));
+    if (!packet.topic.empty()) aliases_[*alias - 1] = packet.topic;
+    packet.topic = aliases_[*alias - 1];
+    if (packet.topic.empty())
+      return refuse({Reason::kProtocolError, absl::StrCat("topic alias ", *alias, " is unknown")});
+  }
+  if (packet.payload.size() > connection_.config().message_bytes_max)
+    return refuse({Reason::kTooLarge, "the message is larger than max_message_size"});
+  Published message = Published::From(
+      packet, body.Slice(body.size() - packet.payload.size()), publisher_hash_,
+      packet.properties.bytes.empty() ? absl::Time() : connection_.platform().wall_now());
+  const Receiver::Flags flags{.id = packet.id, .qos = packet.qos, .retains = packet.retains};
+  // The publisher checks the other messages. It comes after the store, and has only a short key.
+  if (!packet.retains && packet.qos < 2 && ShortKey(message.key).size() == message.key.size())
+    return receiver_.Receive(flags, std::move(message), std::nullopt);
+  QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange,
+                           .published_keys = {message.key}};
+  is_busy_ = true;
+  access().Require(std::move(needs),
+                   [this, flags, message = std::move(message)](const Refusal& refusal) mutable {
+                     if (refusal) RecordRefused(connection_, 1, refusal->text);
+                     receiver_.Receive(flags, std::move(message), refusal);
+                     Finish();
+                   });
+}
+
+void MqttSession::OnDisconnect(const Acknowledgement& packet) {
+  if (const std::optional<uint32_t> expiry = packet.properties.Number(PropertyId::kSessionExpiry)) {
+    if (!is_stored() && *expiry > 0)
+      return connection_.Fail(Error{Reason::kProtocolError,
+                                    "a session without an expiry cannot get one in DISCONNECT"});
+    farewell_.expiry_seconds = std::min(
+        *expiry, connection_.mqtt_config().session_expiry_seconds_max.value_or(UINT32_MAX));
+  }
+  if (packet.reason == Reason::kSuccess) farewell_.sends_will = false;
+  is_busy_ = is_disconnecting_ = true;  // Flush() closes the connection after the earlier messages.
+  publisher().RestartStallTimer();
+  FlushLater();
+}
+
+void MqttSession::Finish() {
+  is_busy_ = false;
+  connection_.Resume();
+}
+
+void MqttSession::Flush() {
+  sender_.Flush();
+  if (!connection_.IsOver()) receiver_.SendAnswers();
+  if (connection_.IsOver()) return;
+  FlushConsumers();
+  if (!is_disconnecting_) return;
+  if (const Refusal refusal = publisher().CheckStalled()) return connection_.Fail(*refusal);
+  if (!receiver_.has_unpublished() && !publisher().has_waiting()) connection_.Close();
+}
+
+// ---- Closing
+
+void MqttSession::CheckPermissions() {
+  if (!subscriptions_.all().empty()) {
+    access().Require(NeedsOfSubscriptions(), [this](const Refusal& refusal) {
+      if (refusal) connection_.Fail(*refusal);
+    });
+  }
+  if (will_key_.empty() || connection_.IsOver()) return;
+  access().Require({.exchange = connection_.mqtt_config().exchange, .published_keys = {will_key_}},
+                   [this](const Refusal& refusal) {
+                     if (!refusal || will_key_.empty()) return;
+                     ReportError(*refusal);
+                     RecordRefused(connection_, 1, "the user may no longer publish the will");
+                     will_key_.clear();
+                   });
+}
+
+// A takeover also ends consumers. The client should learn that reason, which may arrive later.
+void MqttSession::OnCancelledByBroker(const std::string& /*tag*/, ConsumerEnd why) {
+  if (why == ConsumerEnd::kRevoked)
+    return connection_.Fail(
+        Error{Reason::kNotAuthorized, "the user may no longer read the session's queue"});
+  store().CatchUp(
+      connection_.vhost(), WhenStored<uint64_t>([this, why](uint64_t) {
+        connection_.Fail(why == ConsumerEnd::kTimedOut
+                             ? Error{Reason::kUnspecified, "a message was not acknowledged in time"}
+                             : Error{Reason::kAdministrative,
+                                     "the session's queue was deleted or is unreachable, or its "
+                                     "consumer was cancelled"});
+      }));
+}
+
+void MqttSession::Release() {
+  receiver_.Stop();
+  sender_.Stop();
+  ClientChannel::Release();
+  if (will_key_.empty()) farewell_.sends_will = false;
+  if (std::exchange(has_claimed_, false))
+    store().Release(connection_.vhost(), connection_.id(), farewell_);
+}
+
+}  // namespace warren::broker::mqtt

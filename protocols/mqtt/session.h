@@ -1,0 +1,130 @@
+// MqttSession: executes the packets of an MQTT client after its login.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/clients/client_channel.h"
+#include "broker/mqtt/store.h"
+#include "protocols/mqtt/connection.h"
+#include "protocols/mqtt/receiver.h"
+#include "protocols/mqtt/sender.h"
+#include "protocols/mqtt/subscriptions.h"
+
+namespace warren::broker::mqtt {
+
+// Takes the client id, resumes or ends its earlier session, and keeps the queues and bindings of
+// the subscriptions. Its Receiver has the client's messages, and its Sender those for the client.
+//
+// Thread safety: its shard only.
+class MqttSession final : public ClientChannel {
+ public:
+  explicit MqttSession(Connection* connection);
+
+  void Open(const std::optional<Publish>& will);  // Accepts or fails the connection, later.
+  void Execute(const FixedHeader& header, const base::Bytes& body);  // Requires: not busy.
+  bool IsBusy() const { return is_busy_ || receiver_.IsFull(); }
+  bool HasUnfinishedMessages() const { return receiver_.HasUnfinished(); }
+  void Flush();
+  void FlushLater() override { connection_.RequestFlush(); }
+  void CheckPermissions();
+  void Release() override;
+
+  // ---- For its parts
+  Connection& connection() const { return connection_; }
+  bool is_stored() const { return connection_.terms().expiry_seconds > 0; }
+  uint64_t publisher_hash() const { return publisher_hash_; }  // See Envelope::publisher.
+  const Subscriptions& subscriptions() const { return subscriptions_; }
+  Store& store() const { return *connection_.platform().mqtt; }
+  using ClientChannel::Guard;
+  using ClientChannel::ReportError;
+  // Returns a callback for the store that calls fn(Result) on this shard, or fails the connection.
+  template <typename Result, typename Fn>
+  AnswerFn<Result> WhenStored(Fn fn);
+  void CheckReading(std::string key, base::Callback<void(Refusal)> done);  // Like Require().
+  // Writes a part of the session, or erases it. `then` may be null.
+  void SetPart(std::string name, std::optional<std::string> value,
+               base::Callback<void(const queue::ProducerStamp&)> then);
+
+ private:
+  // A stored session has a part for each of its own queues, so that it notices their deletion.
+  static constexpr char kQueuePart = 'q';
+  using Step = base::Callback<void(Refusal)>;
+  // The SUBSCRIBE or UNSUBSCRIBE that is being executed.
+  struct Request {
+    base::Bytes body;
+    FilterList filters;
+    std::string codes = {};
+    std::vector<Sender::RetainedRequest> retained = {};
+  };
+
+  // session.cc
+  void Inspect(base::Callback<void()> then);
+  void LoadSubscriptions(uint8_t qos, base::Callback<void()> then);
+  QueueAccess::Needs NeedsOfSubscriptions() const;
+  void Take(std::optional<Will> will, bool may_displace_users);
+  void OnTaken(Claimed claimed);
+  void CheckQueue(const Part& part);
+  void DeleteOldQueues(uint8_t qos);
+  void ResumeQueues(uint8_t qos, std::vector<Subscription> shared);
+  void OnPublish(uint8_t first, const base::Bytes& body);
+  void OnAcknowledgement(Type type, const Acknowledgement& packet);
+  void OnDisconnect(const Acknowledgement& packet);
+  void Finish();
+  QueuePointer FindQueue(const std::string& name) const;
+
+  // subscribing.cc
+  void NextFilter();
+  void EndFilter(uint8_t code);
+  void Subscribe(const FilterList::Entry& entry);
+  void Unsubscribe(std::string_view name);
+  void RefuseFilter(const amqp::ReplyError& error);
+  void AnswerRequest();
+  void Add(Subscription added, Step done);
+  void ConsumeFrom(const Subscription& subscription, Step done);
+  void StartConsumer(const QueuePointer& queue, Step done);
+  void Bind(Subscription added, Step done);
+  void RemoveBindings(std::string key, std::vector<cluster::Binding> bindings, Step done);
+  void LeaveShare(const std::string& queue, Step done);
+  void ChargeSubscriptions();
+
+  void Deliver(const Deliveries& deliveries) override { sender_.Deliver(deliveries); }
+  void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
+  bool TakesMessages() const override { return sender_.TakesMessages(); }
+  void OnRoom() override { receiver_.Continue(); }
+  void OnAccessDecided() override { receiver_.Continue(); }
+  void OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue,
+                 queue::Refusal reason) override {
+    receiver_.OnRefused(first, last, queue, reason);
+  }
+
+  Connection& connection_;
+  const uint64_t publisher_hash_;
+  Subscriptions subscriptions_;
+  QuotaCharge memory_;
+  Receiver receiver_{this};
+  Sender sender_{this};
+  std::unique_ptr<Request> request_;
+  std::vector<std::string> aliases_;  // The topics of the client's aliases, from 1 on.
+  std::string will_key_;              // Empty: no will.
+  Farewell farewell_{.sends_will = false};
+  bool has_claimed_ = false;
+  bool has_lost_queue_ = false;
+  bool is_busy_ = false;
+  bool is_disconnecting_ = false;
+};
+
+template <typename Result, typename Fn>
+AnswerFn<Result> MqttSession::WhenStored(Fn fn) {
+  return OnShard<absl::StatusOr<Result>>(
+      connection_.platform(),
+      Guard([this, fn = std::move(fn)](absl::StatusOr<Result> result) mutable {
+        result.ok() ? fn(*std::move(result)) : connection_.Fail(result.status());
+      }));
+}
+
+}  // namespace warren::broker::mqtt
