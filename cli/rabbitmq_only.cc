@@ -12,7 +12,6 @@ constexpr std::string_view kLogins = "the metrics contain the number of failed l
 constexpr std::string_view kNoInterceptors = "Warren has no channel interceptors";
 constexpr std::string_view kNoRename =
     "a node keeps its name; remove it from the cluster, and add one with another name";
-constexpr std::string_view kNoMqtt = "Warren does not support MQTT yet";
 constexpr std::string_view kOpenSsl =
     "Warren uses OpenSSL: `openssl ciphers -v` lists the cipher suites";
 constexpr std::string_view kSecret =
@@ -40,7 +39,7 @@ constexpr Entry kEntries[] = {
     {"deactivate_free_disk_space_monitoring",
      "free disk space is always monitored; set_disk_free_limit changes the limit"},
     {"decode", kNoAdvancedConfig},
-    {"decommission_mqtt_node", kNoMqtt},
+    {"decommission_mqtt_node", "the cluster ends the MQTT connections of a lost node by itself"},
     {"directories", "all plugins are built in"},
     {"disable_auth_attempt_source_tracking", kLogins},
     {"discover_peers", "cluster_status lists the nodes"},
@@ -56,7 +55,6 @@ constexpr Entry kEntries[] = {
     {"list_channel_interceptors", kNoInterceptors},
     {"list_ciphers", kOpenSsl},
     {"list_hashes", kNoAdvancedConfig},
-    {"list_mqtt_connections", kNoMqtt},
     {"list_network_interfaces", "listeners lists the addresses that the node uses"},
     {"list_node_auth_attempt_stats", kLogins},
     {"list_policies_that_match", "list_queues name policy shows the policy of each queue"},

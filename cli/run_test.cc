@@ -94,10 +94,10 @@ TEST(CliRunTest, SettingAnUnknownPluginWarnsAndSetsTheKnownOnes) {
   std::filesystem::create_directories(folder);
   std::ostringstream out;
   std::ostringstream err;
-  const std::vector<std::string> words = {"set", "rabbitmq_mqtt", "rabbitmq_prometheus",
-                                          "-n",  folder,          "--offline"};
+  const std::vector<std::string> words = {"set", "rabbitmq_top", "rabbitmq_prometheus",
+                                          "-n",  folder,         "--offline"};
   EXPECT_EQ(cli::Run(words, {.program = "rabbitmq-plugins"}, &out, &err), 0);
-  EXPECT_THAT(err.str(), HasSubstr("warning: Warren has no plugin 'rabbitmq_mqtt'"));
+  EXPECT_THAT(err.str(), HasSubstr("warning: Warren has no plugin 'rabbitmq_top'"));
   const base::PluginChoices choices = base::ReadPluginChoices(folder);
   EXPECT_EQ(base::StateOf("rabbitmq_prometheus", choices), base::PluginState::kEnabled);
   for (const char* const other : {"rabbitmq_management", "rabbitmq_shovel", "rabbitmq_statsd"}) {

@@ -4,13 +4,13 @@ namespace warren::cli {
 
 const std::vector<CommandGroup>& AllCommands() {
   static const auto* const table = new std::vector<CommandGroup>{
-      NodeCommands(),       ControlCommands(),     ClusterCommands(),    HealthCommands(),
-      DiagnosticCommands(), UserCommands(),        PermissionCommands(), VhostCommands(),
-      PolicyCommands(),     ParameterCommands(),   QueueCommands(),      MessageCommands(),
-      ReplicaCommands(),    MirrorCommands(),      StreamCommands(),     RoutingCommands(),
-      ConnectionCommands(), DefinitionsCommands(), BackupCommands(),     StandbyCommands(),
-      ShovelCommands(),     FederationCommands(),  MigrationCommands(),  EncryptionCommands(),
-      HelpCommands()};
+      NodeCommands(),       ControlCommands(),   ClusterCommands(),     HealthCommands(),
+      DiagnosticCommands(), UserCommands(),      PermissionCommands(),  VhostCommands(),
+      PolicyCommands(),     ParameterCommands(), QueueCommands(),       MessageCommands(),
+      ReplicaCommands(),    MirrorCommands(),    StreamCommands(),      RoutingCommands(),
+      ConnectionCommands(), MqttCommands(),      DefinitionsCommands(), BackupCommands(),
+      StandbyCommands(),    ShovelCommands(),    FederationCommands(),  MigrationCommands(),
+      EncryptionCommands(), HelpCommands()};
   return *table;
 }
 

@@ -28,6 +28,7 @@ CommandGroup MessageCommands();
 CommandGroup ReplicaCommands();
 CommandGroup MirrorCommands();
 CommandGroup StreamCommands();
+CommandGroup MqttCommands();
 CommandGroup RoutingCommands();
 CommandGroup ConnectionCommands();
 CommandGroup DefinitionsCommands();

@@ -43,6 +43,7 @@ warren_library(
     routes/logins.cc
     routes/message_search.cc
     routes/messages.cc
+    routes/mqtt.cc
     routes/nodes.cc
     routes/overview.cc
     routes/parameters.cc

@@ -44,7 +44,8 @@ RouteTable::RouteTable() {
         AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,    AddFederationRoutes,
         AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,    AddEventRoutes,
         AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes,
-        AddDeadLetterRoutes, AddSearchRoutes,     AddBalanceRoutes,   AddStandbyRoutes}) {
+        AddDeadLetterRoutes, AddSearchRoutes,     AddBalanceRoutes,   AddStandbyRoutes,
+        AddMqttRoutes}) {
     add(&routes_);
   }
   for (const Route& route : routes_) patterns_.push_back(SplitPath(route.path));

@@ -103,6 +103,7 @@ void AddShovelRoutes(Routes* routes);
 void AddFederationRoutes(Routes* routes);
 void AddTraceRoutes(Routes* routes);
 void AddFeatureRoutes(Routes* routes);
+void AddMqttRoutes(Routes* routes);
 void AddStreamRoutes(Routes* routes);
 void AddEventRoutes(Routes* routes);
 void AddFindingRoutes(Routes* routes);

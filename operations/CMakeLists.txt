@@ -9,6 +9,7 @@ warren_library(
     messages/batch_publisher.cc
     definitions/catalog_differences.cc
     clients/clients.cc
+    clients/mqtt.cc
     statistics/cluster_events.cc
     queues/consumers.cc
     context/context.cc

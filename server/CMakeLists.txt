@@ -21,6 +21,7 @@ warren_library(
     admin/link_control.cc
     admin/services/membership_admin.cc
     admin/services/message_admin.cc
+    admin/services/mqtt_admin.cc
     admin/services/node_admin.cc
     admin/services/parameter_admin.cc
     admin/services/permission_admin.cc

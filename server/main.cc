@@ -216,7 +216,7 @@ bool ReloadServer(const Config& read, Server& server, const base::Logger& logger
   const absl::Status tls = server.ReloadTls(read);
   if (tls.ok()) {
     for (auto part : {&Config::tls, &Config::http_tls, &Config::management_tls,
-                      &Config::web_amqp_tls, &Config::web_stomp_tls}) {
+                      &Config::web_amqp_tls, &Config::web_mqtt_tls, &Config::web_stomp_tls}) {
       after_reset->*part = read.*part;
     }
   } else {

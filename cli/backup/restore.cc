@@ -15,6 +15,7 @@
 #include "cli/backup/recorder.h"
 #include "cli/backup/verify.h"
 #include "cluster/catalog/codec/codec.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "standby/copy_log.h"
 
 namespace warren::backup {
@@ -288,8 +289,20 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
   // Only the operator may decide that old messages displace those that were confirmed here.
   const bool is_early = has_early_queues_ && (!found.drops_oldest() || queue.messages == 0);
   job.appends = manifest_.is_partial || ((options_.appends || is_early) && !job.IsOwn());
+  // The records of MQTT refer to their own offsets, and old ones would undo newer ones.
+  const bool is_mqtt = job.row->name() == cluster::kMqttStateStream;
+  if (is_mqtt && (manifest_.is_partial || (options_.appends && !job.IsOwn()))) {
+    job.row->set_result("left out");
+    warnings_.push_back(name +
+                        " is left out: sessions and retained messages of MQTT stay as they are");
+    return false;
+  }
   std::string obstacle;
-  if (job.state == RestoreReply::STATE_OTHER_COPY) {
+  if (is_mqtt && !job.IsOwn()) {
+    obstacle =
+        " exists, because an MQTT client has connected; disable the plugin rabbitmq_mqtt, delete "
+        "this queue with its sessions and retained messages, and repeat the restore";
+  } else if (job.state == RestoreReply::STATE_OTHER_COPY) {
     scope_.set_keeps_routes(true);
     obstacle = absl::StrCat(" is a part of the unfinished ", found.restore(),
                             "; repeat that restore, or run `restore --abort`");

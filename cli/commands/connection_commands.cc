@@ -103,6 +103,45 @@ Command CloseAll() {
 
 }  // namespace
 
+CommandGroup MqttCommands() {
+  using Mqtt = admin::v1::MqttAdmin::Stub;
+  const auto connections = [](const char* name, const char* help, const char* protocol) {
+    return Lists({.name = name, .help = help, .columns = {"client_id", "conn_name"}},
+                 &Mqtt::ListMqttConnections,
+                 [protocol](const Call&, admin::v1::ListConnectionsRequest* request) {
+                   request->set_protocol(protocol);
+                 });
+  };
+  return {
+      "MQTT",
+      {connections("list_mqtt_connections", "List connections with MQTT, also over WebSocket.",
+                   "MQTT"),
+       connections("list_web_mqtt_connections", "List connections with MQTT over WebSocket.",
+                   "Web MQTT"),
+       Lists({.name = "list_mqtt_sessions",
+              .help = "List the MQTT sessions of a virtual host, also those without a connection.",
+              .columns = {"client_id", "user", "connected", "seconds_left"}},
+             &Mqtt::ListMqttSessions),
+       Changes({.name = "delete_mqtt_session",
+                .help = "Delete an MQTT session with its messages. Disconnects its client, and "
+                        "publishes its will.",
+                .arguments = {{"client-id", "the client's id"}},
+                .done = "session '{client-id}' was deleted",
+                .is_harmful = true},
+               &Mqtt::DeleteMqttSession),
+       Lists({.name = "list_retained_messages",
+              .help = "List the retained MQTT messages of a virtual host.",
+              .options = {{"topic", "filter", "only topics that match, such as sensors/+/state"}},
+              .columns = {"topic", "qos", "payload_bytes"}},
+             &Mqtt::ListRetainedMessages),
+       Changes({.name = "delete_retained_message",
+                .help = "Delete a retained MQTT message. Subscribers are not told.",
+                .arguments = {{"topic", "the message's topic"}},
+                .done = "the retained message of '{topic}' was deleted",
+                .is_harmful = true},
+               &Mqtt::DeleteRetainedMessage)}};
+}
+
 CommandGroup ConnectionCommands() {
   return {
       "Connections",

@@ -115,6 +115,7 @@ std::vector<Command> BackendCommands() {
        .options = {{"queue", "name", "also ask for the rights to this queue"},
                    {"exchange", "name", "also ask for the rights to this exchange"},
                    {"key", "key", "also ask for this routing key of the exchange"},
+                   {"client-id", "id", "ask for an MQTT client with this id"},
                    {"right", "right", "ask only for configure, write or read"},
                    {"password", "text",
                     "log in with this password; -: read it from the standard input. Without it, "

@@ -23,6 +23,7 @@ HELM_VALUES = {
     "no streams": ["stream.enabled=false"],
     "streams behind a load balancer": ["stream.advertisedHost=streams.example", "service.ports.stream=6552"],
     "stomp": ["stomp.enabled=true"],
+    "mqtt over websocket": ["webMqtt.enabled=true", "auth.tls.enabled=true", "auth.tls.existingSecret=warren-tls"],
     "amqp over websocket": ["webAmqp.enabled=true", "auth.tls.enabled=true", "auth.tls.existingSecret=warren-tls"],
     "stomp over websocket with tls": ["webStomp.enabled=true", "auth.tls.enabled=true", "auth.tls.only=true",
                                       "auth.tls.failIfNoPeerCert=true", "auth.tls.existingSecret=warren-tls"],
@@ -107,6 +108,9 @@ def check_stomp(sets):
                            (pods.one("NetworkPolicy")["spec"]["ingress"][0]["ports"], "port")):
             assert [each[key] for each in ports if "stomp" in each[key]] == wanted, (name, ports)
         assert ("warren.plugins.rabbitmq_stomp = true" in pods.settings) == bool(wanted), name
+    pods = Manifests(sets["helm, mqtt over websocket"])
+    assert {"mqtt", "mqtts", "web-mqtt", "web-mqtts"} <= {each["name"] for each in pods.node["ports"]}, pods.node["ports"]
+    assert "mqtt.listeners.ssl.default = 8883" in pods.settings, pods.settings
     pods = Manifests(sets["helm, amqp over websocket"])
     assert {"web-amqp", "web-amqps"} <= {each["name"] for each in pods.node["ports"]}, pods.node["ports"]
     assert "web_amqp.ssl.port = 15677" in pods.settings, pods.settings

@@ -91,5 +91,5 @@ def rabbitmq_operator(cluster, watched):
     """The pods of RabbitMQ's cluster operator, and the command that it runs in them to reconcile plugins."""
     pods = watched(kubernetes.Namespace(cluster, "operator", "shop-server", "baseline"))
     _play_set(pods, "operator.yaml")
-    said = pods.shell("kubectl exec shop-server-0 -- rabbitmq-plugins set rabbitmq_management rabbitmq_mqtt")
-    assert "rabbitmq_mqtt" in said, said
+    said = pods.shell("kubectl exec shop-server-0 -- rabbitmq-plugins set rabbitmq_management rabbitmq_top")
+    assert "rabbitmq_top" in said, said

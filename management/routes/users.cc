@@ -187,6 +187,7 @@ HttpResponse ExplainAccess(const Context& context, const Request& request) {
   if (body.Has("queue")) asked.set_queue(body.RequireText("queue"));
   if (body.Has("exchange")) asked.set_exchange(body.RequireText("exchange"));
   if (body.Has("key")) asked.set_key(body.RequireText("key"));
+  asked.set_client_id(body.TextOr("client_id", ""));
   asked.set_right(body.TextOr("right", ""));
   asked.set_http(body.Flag("http").value_or(false));
   if (auto refusal = body.Refusal()) return *std::move(refusal);

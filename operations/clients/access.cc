@@ -23,12 +23,15 @@ absl::StatusOr<std::vector<AccessRequest>> AccessRequestsOf(
   if (asked.has_key() && !asked.has_exchange()) {
     return absl::InvalidArgumentError("a routing key needs an exchange");
   }
-  std::vector<AccessRequest> requests = {{.vhost = asked.vhost()}};
+  std::vector<AccessRequest> requests = {{.vhost = asked.vhost(), .client_id = asked.client_id()}};
   if (!asked.has_queue() && !asked.has_exchange()) {
     if (asked.right().empty()) return requests;
     return absl::InvalidArgumentError("a right needs a queue or an exchange");
   }
-  AccessRequest request{.kind = Kind::kQueue, .vhost = asked.vhost(), .name = asked.queue()};
+  AccessRequest request{.kind = Kind::kQueue,
+                        .vhost = asked.vhost(),
+                        .name = asked.queue(),
+                        .client_id = asked.client_id()};
   if (asked.has_exchange()) {
     request.kind = Kind::kExchange;
     request.name = asked.exchange();

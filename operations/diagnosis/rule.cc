@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/text/text.h"
+#include "cluster/catalog/records/mqtt_names.h"
 
 namespace warren::operations {
 namespace {
@@ -128,6 +129,7 @@ bool IsMeantToWait(const ObservedQueue& queue) {
   const cluster::Queue& record = *queue.record;
   if (record.traits().keeps_delivered || record.arguments.Find("x-internal-purpose")) return true;
   if (!queue.state || queue.state->consumers() > 0) return false;
+  if (cluster::IsMqttQueue(record.name)) return true;  // The client of the session is offline.
   if (queue.is_link_source || queue.state->head() == State::HEAD_DEAD_LETTER) return true;
   // The other signs also fit queues for work, but those have had consumers.
   if (queue.state->has_seconds_without_consumer()) return false;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/catalog/policies.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/parameters/json_text.h"
 
 namespace warren::operations {
@@ -47,7 +48,8 @@ std::vector<HiddenPolicy> FindHiddenPolicies(const cluster::VhostContent& vhost)
   };
   for (const auto& each : vhost.queues) {
     const cluster::Queue& queue = *each.second;
-    if (queue.name.starts_with("amq.dead-letters-")) continue;  // These follow no policy.
+    if (queue.name.starts_with("amq.dead-letters-") || queue.name == cluster::kMqttStateStream)
+      continue;  // These follow no policy.
     visit(queue, [&queue](cluster::ApplyTo to) { return cluster::AppliesTo(to, queue.type); });
   }
   // A policy for all objects is usually meant for queues.

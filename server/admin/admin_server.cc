@@ -27,7 +27,7 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* adm
         MakeReplicaAdmin, MakeRoutingAdmin,    MakeConnectionAdmin, MakeDefinitionsAdmin,
         MakeBackupAdmin,  MakeRecoveryAdmin,   MakeMembershipAdmin, MakeReportAdmin,
         MakeShovelAdmin,  MakeFederationAdmin, MakeStreamAdmin,     MakeMessageAdmin,
-        MakePreviewAdmin, MakeStandbyAdmin}) {
+        MakePreviewAdmin, MakeStandbyAdmin,    MakeMqttAdmin}) {
     services.push_back(make(admin));
   }
   return services;

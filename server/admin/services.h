@@ -25,6 +25,7 @@ std::unique_ptr<grpc::Service> MakeParameterAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeQueueAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeMessageAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeReplicaAdmin(const AdminContext* admin);
+std::unique_ptr<grpc::Service> MakeMqttAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeStreamAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeRoutingAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeConnectionAdmin(const AdminContext* admin);

@@ -19,6 +19,7 @@ warren_library(
     keys/listeners.cc
     keys/log.cc
     keys/management.cc
+    keys/mqtt.cc
     keys/node.cc
     keys/oauth.cc
     keys/queues.cc
@@ -43,7 +44,7 @@ warren_library(
   APART keys/without_effect.cc
   UNOPTIMISED .*
   EXCEPT log_areas.cc protocols.cc  # They run for each log line and each connection.
-  DEPS warren::amqp091 warren::amqp10_protocol warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol
+  DEPS warren::amqp091 warren::amqp10_protocol warren::auth warren::broker warren::mqtt warren::net_http warren::stomp warren::stream_protocol
     warren::net warren::partitions warren::base warren::base_encryption warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)
 

@@ -27,6 +27,7 @@
 #include "net/http/websocket.h"
 #include "net/network.h"
 #include "net/settings.h"
+#include "protocols/mqtt/config.h"
 #include "protocols/stomp/config.h"
 #include "protocols/stream/config.h"
 #include "replication/transport/hello.h"
@@ -447,6 +448,11 @@ struct Config {
   net::WebSocketSettings web_amqp = {.sends_binary = true};
   ProtocolListeners web_amqp_listeners;
   net::TlsSettings web_amqp_tls = TlsSettingsOf("web_amqp.ssl");
+  broker::mqtt::Config mqtt;
+  ProtocolListeners mqtt_listeners;
+  net::WebSocketSettings web_mqtt = {.sends_binary = true};
+  ProtocolListeners web_mqtt_listeners;
+  net::TlsSettings web_mqtt_tls = TlsSettingsOf("web_mqtt.ssl");
   broker::stomp::Config stomp;
   ProtocolListeners stomp_listeners;
   net::WebSocketSettings web_stomp;

@@ -107,6 +107,7 @@ const std::vector<Key>& AllKeys() {
     AddPluginKeys(all);
     AddWebSocketKeys(all,
                      {.protocol = "Web AMQP", .tls_port = 15677, .settings = &Config::web_amqp});
+    AddMqttKeys(all);
     AddStompKeys(all);
     AddStreamKeys(all);
     AddAccessKeys(all);

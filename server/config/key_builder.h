@@ -303,6 +303,7 @@ void AddEventKeys(Keys* keys);
 void AddHttpKeys(Keys* keys);
 void AddStatsdKeys(Keys* keys);
 void AddPluginKeys(Keys* keys);
+void AddMqttKeys(Keys* keys);
 void AddStompKeys(Keys* keys);
 struct WebSocketKeys {
   std::string_view protocol;  // Its name in AllProtocols().

@@ -11,6 +11,7 @@
 #include "protocols/amqp091/connection.h"
 #include "protocols/amqp10/connection.h"
 #include "protocols/header_switch.h"
+#include "protocols/mqtt/connection.h"
 #include "protocols/stomp/connection.h"
 #include "protocols/stream/connection.h"
 
@@ -43,6 +44,28 @@ ConversationPointer BeginWebAmqp(const Config& config, broker::ShardBroker& shar
   return net::BeginWebSocket(&config.web_amqp, peer, port,
                              {.names = {"amqp", "AMQPWSB10"},
                               .message_size = broker::amqp10_protocol::SizeOfSentFrame,
+                              .begin = begin});
+}
+
+ConversationPointer BeginMqtt(const Config& config, broker::ShardBroker& shard,
+                              const net::Peer& peer, net::ConversationPort* port,
+                              const std::atomic<bool>&) {
+  return shard.NewClient<broker::mqtt::Connection>(peer, "MQTT", &config.mqtt,
+                                                   [port] { port->WantsAttention(); });
+}
+
+ConversationPointer BeginWebMqtt(const Config& config, broker::ShardBroker& shard,
+                                 const net::Peer& peer, net::ConversationPort* port,
+                                 const std::atomic<bool>& is_open) {
+  const auto begin = [&config, &shard, &is_open,
+                      port](const net::Peer& client) -> ConversationPointer {
+    if (!is_open) return nullptr;
+    return shard.NewClient<broker::mqtt::Connection>(client, "Web MQTT", &config.mqtt,
+                                                     [port] { port->WantsAttention(); });
+  };
+  return net::BeginWebSocket(&config.web_mqtt, peer, port,
+                             {.names = {"mqtt", "mqttv3.1"},
+                              .message_size = broker::mqtt::SizeOfSentPacket,
                               .begin = begin});
 }
 
@@ -96,6 +119,26 @@ constexpr auto kProtocols = std::to_array<ProtocolEntry>({
      .listeners = &Config::web_amqp_listeners,
      .tls = &Config::web_amqp_tls,
      .begin = BeginWebAmqp},
+    {.name = "MQTT",
+     .title = "MQTT",
+     .listener = "mqtt",
+     .tls_listener = "mqtt/ssl",
+     .plugin = "rabbitmq_mqtt",
+     .key_prefix = "mqtt.listeners.",
+     .default_port = 1883,
+     .listeners = &Config::mqtt_listeners,
+     .tls = &Config::tls,
+     .begin = BeginMqtt},
+    {.name = "Web MQTT",
+     .title = "MQTT over WebSocket",
+     .listener = "http/web-mqtt",
+     .tls_listener = "https/web-mqtt",
+     .plugin = "rabbitmq_web_mqtt",
+     .key_prefix = "web_mqtt.",
+     .default_port = 15675,
+     .listeners = &Config::web_mqtt_listeners,
+     .tls = &Config::web_mqtt_tls,
+     .begin = BeginWebMqtt},
     {.name = "STOMP",
      .title = "STOMP",
      .listener = "stomp",

@@ -63,8 +63,8 @@ TEST_F(RabbitMqFilesTest, EveryListedPluginIsEnabled) {
 }
 
 TEST_F(RabbitMqFilesTest, UnknownPluginsAreNamed) {
-  const std::string text = ": Warren does not have the plugins rabbitmq_mqtt, rabbitmq_top";
-  const std::string plugins = "[rabbitmq_management,rabbitmq_mqtt, rabbitmq_top].\n";
+  const std::string text = ": Warren does not have the plugins rabbitmq_aws, rabbitmq_top";
+  const std::string plugins = "[rabbitmq_management,rabbitmq_aws, rabbitmq_top].\n";
   const std::string elsewhere = Write("plugins", plugins);
   EXPECT_THAT(Warnings(), ElementsAre());
   EXPECT_THAT(Warnings({"RABBITMQ_ENABLED_PLUGINS_FILE=" + elsewhere}),

@@ -186,6 +186,8 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->clients.links_per_session_max = config.protocol.links_per_session_max;
   to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
   to->clients.super_stream_partitions_max = config.stream.partitions_max;
+  to->clients.retained_messages_max = config.mqtt.retained_messages_max;
+  to->clients.retained_bytes_max = config.mqtt.retained_bytes_max;
   to->clients.message_bytes_max = config.protocol.message_bytes_max;
   to->handles.session.batch_interval = config.storage.batch_interval;
   to->limits.connections_max = config.limits.connections_max;

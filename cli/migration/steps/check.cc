@@ -31,7 +31,7 @@ namespace {
 namespace api = admin::v1;
 namespace json = boost::json;
 
-constexpr char kProtocols[] = "Warren only supports AMQP, STOMP and the stream protocol";
+constexpr char kProtocols[] = "Warren only supports AMQP, MQTT, STOMP and the stream protocol";
 
 // Adds an error of the import, such as "queues[3].arguments: ...", with the name of its object.
 void AddImportError(const json::value& definitions, const std::string& error, Findings* findings) {
@@ -242,6 +242,11 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
                     "reply-to-group-id, absolute-expiry-time, the footer, "
                     "the milliseconds of creation-time, and the types of their ids and of a body "
                     "that is not binary. To keep these, let consumers empty the queues first");
+    } else if (protocol.starts_with("MQTT ") || protocol.starts_with("Web MQTT ")) {
+      findings->Add(kDiffers, subject,
+                    "enable its plugin in Warren. Retained messages are not copied, and moved "
+                    "messages may lose their topics: "
+                    "let the clients of stored sessions empty their queues first");
     } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ") ||
                protocol == "stream") {
       findings->Add(kWorks, subject, "enable its plugin in Warren");

@@ -62,6 +62,13 @@ stomp:
   enabled: false
 webStomp:
   enabled: false
+# MQTT, and MQTT over WebSocket, which also enables MQTT. auth.tls applies to both.
+mqtt:
+  enabled: false
+  # For stored sessions. With classic, a session is unavailable while the node of its queue is down.
+  durableQueueType: quorum
+webMqtt:
+  enabled: false
 # AMQP 1.0 over WebSocket.
 webAmqp:
   enabled: false
@@ -144,6 +151,10 @@ service:
     managerTls: 15671
     stream: 5552
     streamTls: 5551
+    mqtt: 1883
+    mqttTls: 8883
+    webMqtt: 15675
+    webMqttTls: 15676
     stomp: 61613
     stompTls: 61614
     webStomp: 15674

@@ -24,6 +24,7 @@ import { FindMessage } from "./pages/find_message";
 import { Help } from "./pages/help";
 import { Limits } from "./pages/limits";
 import { Login } from "./pages/login";
+import { Mqtt } from "./pages/mqtt";
 import { Overview } from "./pages/overview";
 import { Policies } from "./pages/policies";
 import { Queue } from "./pages/queue";
@@ -113,6 +114,7 @@ const SECTIONS: [title: string, sections: Section[]][] = [
         page: () => <Federation />,
       },
       { path: "shovels", label: "Shovels", isVisible: () => mayMonitor.value, page: () => <Shovels /> },
+      { path: "mqtt", label: "MQTT", isVisible: () => isAdministrator.value, page: () => <Mqtt /> },
       { path: "tracing", label: "Tracing", isVisible: () => isAdministrator.value, page: () => <Tracing /> },
     ],
   ],

@@ -46,6 +46,7 @@ export class Node {
         this.url = `http://${ready.match(/\bmanagement=(\S+)/)[1]}`;
         this.amqp = ready.match(/\bamqp=(\S+)/)[1];
         this.stream = ready.match(/\bstream=(\S+)/)?.[1];
+        this.mqtt = ready.match(/\bmqtt=(\S+)/)?.[1];
         done();
       });
     });
@@ -97,6 +98,8 @@ default_pass = ${PASSWORD}
 warren.plugins.rabbitmq_stream = true
 warren.plugins.rabbitmq_stream_management = true
 stream.listeners.tcp.default = 127.0.0.1:0
+warren.plugins.rabbitmq_mqtt = true
+mqtt.listeners.tcp.default = 127.0.0.1:0
 disk_free_limit.absolute = 1MB
 log.console.level = warning
 ${peers.join("\n")}

@@ -77,6 +77,7 @@ export const PAGES = [
   "#/feature-flags",
   "#/federation",
   "#/shovels",
+  "#/mqtt",
   "#/tracing",
 ];
 

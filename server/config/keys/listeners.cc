@@ -61,7 +61,9 @@ void AddProtocolListenerKeys(Keys* keys, const std::string& section, std::string
     const std::string text = absl::StrCat(
         "A listener for ", std::string(name),
         tls ? absl::StrCat(" over TLS; the usual port is ",
-                           protocol.default_port + (name == "STOMP" ? 1 : -1),
+                           protocol.default_port + (name == "MQTT"    ? 7000
+                                                    : name == "STOMP" ? 1
+                                                                      : -1),
                            ". Requires ssl_options.certfile and ssl_options.keyfile.")
             : ". Any number of listeners can be defined, each with its own name. The address is an "
               "IPv4 or IPv6 address or a host name; a port alone listens on all addresses. Port 0 "

@@ -57,7 +57,17 @@ stomp.listeners.ssl.default = 61614
 stomp.listeners.tcp = none
 {{- end }}
 {{- end }}
-{{- range list (dict "name" "web_amqp" "tlsPort" 15677 "on" .Values.webAmqp.enabled) (dict "name" "web_stomp" "tlsPort" 15673 "on" .Values.webStomp.enabled) }}
+{{- if or .Values.mqtt.enabled .Values.webMqtt.enabled }}
+warren.plugins.rabbitmq_mqtt = true
+mqtt.durable_queue_type = {{ .Values.mqtt.durableQueueType }}
+{{- if .Values.auth.tls.enabled }}
+mqtt.listeners.ssl.default = 8883
+{{- end }}
+{{- if .Values.auth.tls.only }}
+mqtt.listeners.tcp = none
+{{- end }}
+{{- end }}
+{{- range list (dict "name" "web_mqtt" "tlsPort" 15676 "on" .Values.webMqtt.enabled) (dict "name" "web_amqp" "tlsPort" 15677 "on" .Values.webAmqp.enabled) (dict "name" "web_stomp" "tlsPort" 15673 "on" .Values.webStomp.enabled) }}
 {{- if .on }}
 warren.plugins.rabbitmq_{{ .name }} = true
 {{- if $.Values.auth.tls.enabled }}
@@ -101,7 +111,7 @@ load_definitions = /etc/warren/definitions/load_definition.json
 {{- end }}
 {{- end -}}
 
-{{- /* The open ports of the stream protocol and STOMP, as a list in YAML. `value` is the key in service.ports. */ -}}
+{{- /* The open ports of the plugins, as a list in YAML. `value` is the key in service.ports. */ -}}
 {{- define "warren.pluginPorts" -}}
 {{- $tls := .Values.auth.tls }}
 {{- if .Values.stream.enabled }}
@@ -115,6 +125,14 @@ load_definitions = /etc/warren/definitions/load_definition.json
 {{- if .Values.webStomp.enabled }}
 {{ if not $tls.only }}- {name: web-stomp, port: 15674, value: webStomp}{{ end }}
 {{ if $tls.enabled }}- {name: web-stomps, port: 15673, value: webStompTls}{{ end }}
+{{- end }}
+{{- if or .Values.mqtt.enabled .Values.webMqtt.enabled }}
+{{ if not $tls.only }}- {name: mqtt, port: 1883, value: mqtt}{{ end }}
+{{ if $tls.enabled }}- {name: mqtts, port: 8883, value: mqttTls}{{ end }}
+{{- end }}
+{{- if .Values.webMqtt.enabled }}
+{{ if not $tls.only }}- {name: web-mqtt, port: 15675, value: webMqtt}{{ end }}
+{{ if $tls.enabled }}- {name: web-mqtts, port: 15676, value: webMqttTls}{{ end }}
 {{- end }}
 {{- if .Values.webAmqp.enabled }}
 {{ if not $tls.only }}- {name: web-amqp, port: 15678, value: webAmqp}{{ end }}
