@@ -30,9 +30,11 @@ COMMANDS = {
     "celery_failover": ["/usr/bin/python3", "-P", "-m", "tests.conformance.celery_failover.test"],
     "ansible": ["/usr/bin/python3", "-P", "-m", "tests.conformance.ansible.test"],
     "proton": ["/usr/bin/python3", "-P", "-m", "tests.conformance.proton.test"],
+    "mqtt": ["/usr/bin/python3", "-P", "-m", "tests.conformance.mqtt.test"],
     "stomp_py": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stomp_py.test"],
     "stompjs": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stompjs.test"],
     "amqplib": ["node", "amqplib/test.js"],
+    "mqtt_js": ["node", "mqtt_js/test.js"],
     "rhea": ["node", "rhea/test.js"],
     "stream_js": ["node", "stream_js/test.js"],
     "amqp_tools": ["bash", "amqp_tools/test.sh"],
@@ -80,7 +82,7 @@ def _own_nodes(first=None):
         issued = certificates.issue(stack.enter_context(tempfile.TemporaryDirectory()), key=certificates.RSA)
         ports = stack.enter_context(
             cluster.started(first, issued.settings("ssl_options") | issued.settings("web_amqp.ssl")
-                            | issued.settings("web_stomp.ssl")))
+                            | issued.settings("web_mqtt.ssl") | issued.settings("web_stomp.ssl")))
         yield {"WARREN_BIN": os.path.dirname(programs.path("warrend")), "AMQP_CA_FILE": issued.cacertfile,
                **_known(("127.0.0.1", ports["AMQP_PORT"]), *ADMIN), **ports,
                **({} if first is None else {"AMQP_QUORUM": "1"})}

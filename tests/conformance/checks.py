@@ -10,6 +10,7 @@ HOST = os.environ["AMQP_HOST"]
 PORT = int(os.environ["AMQP_PORT"])
 USER = os.environ["AMQP_USER"]
 PASSWORD = os.environ["AMQP_PASSWORD"]
+LOGIN = (USER, PASSWORD)
 TLS_PORT = int(os.environ.get("AMQP_TLS_PORT") or 0)
 CA_FILE = os.environ.get("AMQP_CA_FILE", "")
 # Use quorum queues where possible. The server is only used for this run, so queues may remain.
@@ -26,6 +27,12 @@ def check(function):
 
 class Skip(Exception):
     """The check is not possible here."""
+
+
+def setting(name):
+    if name not in os.environ:
+        raise Skip(f"{name} is not set")
+    return os.environ[name]
 
 
 def expect(seen, wanted):

@@ -11,6 +11,8 @@ from tests.harness.warren import Cluster, Node
 NODES = ("a", "b", "c")
 # The environment variable for each port of clients, and the key that configures it.
 _LISTENERS = {"AMQP_TLS_PORT": "listeners.ssl.default",
+              "MQTT_PORT": "mqtt.listeners.tcp.1", "MQTT_TLS_PORT": "mqtt.listeners.ssl.1",
+              "WEB_MQTT_PORT": "web_mqtt.tcp.listener", "WEB_MQTT_TLS_PORT": "web_mqtt.ssl.listener",
               "STOMP_PORT": "stomp.listeners.tcp.1", "STOMP_TLS_PORT": "stomp.listeners.ssl.1",
               "STREAM_PORT": "stream.listeners.tcp.1", "STREAM_TLS_PORT": "stream.listeners.ssl.1",
               "WEB_AMQP_PORT": "web_amqp.tcp.listener", "WEB_AMQP_TLS_PORT": "web_amqp.ssl.listener",
@@ -23,12 +25,13 @@ def started(first, tls):
     variables for its ports. Each port for clients serves all nodes: the first connection goes to node
     number `first`, and every other one to the following node. `tls` contains the nodes' settings for
     TLS. In a cluster, queues are quorum queues where possible."""
-    settings = {f"warren.plugins.rabbitmq_{name}": "true" for name in ("web_amqp", "web_stomp", "stream")} | tls
+    settings = {f"warren.plugins.rabbitmq_{name}": "true" for name in ("web_amqp", "web_mqtt", "web_stomp", "stream")} | tls
     if first is None:
         server = Node(settings=settings, management=True, metrics=True)
         nodes = [server]
     else:
-        server = Cluster(NODES, {"default_queue_type": "quorum", **settings}, management=True, metrics=True)
+        server = Cluster(NODES, {"default_queue_type": "quorum", "mqtt.durable_queue_type": "quorum", **settings},
+                         management=True, metrics=True)
         nodes = [server[name] for name in NODES[first:] + NODES[:first]]
     ports = {variable: [free_port() for _ in nodes] for variable in _LISTENERS}
     for variable, key in _LISTENERS.items():

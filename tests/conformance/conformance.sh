@@ -20,8 +20,9 @@ conformance_packages() {
     pika) echo python3 python3-pika ;;
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
-    amqplib | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
+    amqplib | mqtt_js | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
     proton) echo python3-pika python3-qpid-proton python3-stomp ;;
+    mqtt) echo python3-pika python3-paho-mqtt mosquitto-clients ;;
     stomp_py) echo python3-pika python3-stomp ;;
     stompjs)
       echo python3-pika
@@ -51,7 +52,8 @@ conformance_npm() {
 }
 
 conformance() {
-  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java proton rhea stomp_py stompjs stream_js) clients=() options=()
+  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java proton rhea stomp_py stompjs stream_js mqtt mqtt_js)
+  local -a clients=() options=()
   local -a with_own_nodes=(celery_failover ansible) # --cluster and --server make no difference to them.
   local server=''
   while (($# > 0)); do

@@ -10,18 +10,11 @@ import uuid
 import pika
 
 from tests.conformance import checks
-from tests.conformance.checks import Skip, check, expect
+from tests.conformance.checks import LOGIN, Skip, check, expect, setting
 from tests.harness import http_client, programs
 from tests.harness.waiting import await_that
 
-LOGIN = (checks.USER, checks.PASSWORD)
 Frame = collections.namedtuple("Frame", "command headers body")
-
-
-def setting(name):
-    if name not in os.environ:
-        raise Skip(f"{name} is not set")
-    return os.environ[name]
 
 
 def unique():

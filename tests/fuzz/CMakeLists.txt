@@ -33,6 +33,7 @@ warren_fuzz(NAME fuzz_queue_snapshot SOURCES queue_snapshot_fuzz.cc DEPS warren:
 warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft CORPUS tests/fuzz/corpus/raft_codec)
 warren_fuzz(NAME fuzz_session_message SOURCES session_message_fuzz.cc DEPS warren::session CORPUS tests/fuzz/corpus/session_message)
 warren_fuzz(NAME fuzz_standby_message SOURCES standby_message_fuzz.cc DEPS warren::standby CORPUS tests/fuzz/corpus/standby_message)
+warren_fuzz(NAME fuzz_mqtt_session SOURCES mqtt_session_fuzz.cc DEPS warren::mqtt warren::broker_testing CORPUS tests/fuzz/corpus/mqtt_session)
 warren_fuzz(NAME fuzz_stomp_session SOURCES stomp_session_fuzz.cc DEPS warren::stomp warren::broker_testing CORPUS tests/fuzz/corpus/stomp_session)
 warren_fuzz(NAME fuzz_stored_catalog SOURCES stored_catalog_fuzz.cc DEPS warren::catalog warren::fuzz_clients CORPUS tests/fuzz/corpus/stored_catalog)
 warren_fuzz(NAME fuzz_stream_session SOURCES stream_session_fuzz.cc DEPS warren::stream_protocol warren::broker_testing CORPUS tests/fuzz/corpus/stream_session)

@@ -1,0 +1,205 @@
+"""MQTT while nodes and sites fail."""
+
+import itertools
+import signal
+import tempfile
+import threading
+import time
+
+from tests.harness import mqtt
+from tests.harness.sites import Sites
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster, Node
+from tests.mqtt.nodes import STATE, STORED, MqttTest, payloads, with_mqtt
+
+QUORUM = {"mqtt.durable_queue_type": "quorum"}
+
+
+class WithCluster(MqttTest):
+    def setUp(self):
+        self.nodes = Cluster("abc", QUORUM)
+        with_mqtt(*self.nodes.values())
+        self.a, self.b, self.c = self.enterContext(self.nodes).values()
+
+
+class ThreeNodes(WithCluster):
+    def test_the_will_of_a_dead_node_is_sent_once_and_its_session_continues(self):
+        reader = self.subscriber(self.b, "will")
+        self.connect(self.a, will={"topic": "will", "payload": b"gone", "qos": 1})
+        device = self.subscriber(self.a, "t", "device", **STORED)
+        self.nodes.await_votes()
+        reader.publish("t", b"in flight")
+        sent = device.next()
+        self.a.kill()
+        again = self.connect(self.c, "device", **STORED).receive()
+        self.assertEqual((again.id, again.dup, again.payload), (sent.id, True, b"in flight"))
+        self.assertEqual(reader.receive().payload, b"gone")
+        self.a.start()
+        self.connect(self.a).publish("will", b"end")
+        self.assertEqual(reader.receive_until(b"end"), [])
+
+    def test_a_subscription_with_qos_0_does_not_tie_a_session_to_its_node(self):
+        self.subscriber(self.a, "t", "device", qos=0, **STORED)
+        self.nodes.await_votes()
+        self.a.kill()
+        self.assertEqual(self.connect(self.b).publish("t", b"news"), 0)
+        self.assertEqual(self.connect(self.c, "device", **STORED).receive().payload, b"news")
+
+    def test_a_frozen_node_gives_up_its_client_when_it_returns(self):
+        old = self.subscriber(self.a, "t", "device", **STORED)
+        self.nodes.await_votes()
+        self.a.group.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.a.group.process.send_signal, signal.SIGCONT)
+        new = self.connect(self.b, "device", **STORED)
+        self.a.group.process.send_signal(signal.SIGCONT)
+        old.await_end()
+        self.connect(self.c).publish("t", b"for the new one")
+        self.assertEqual(new.receive().payload, b"for the new one")
+
+    def test_a_client_gets_an_answer_without_a_majority(self):
+        self.connect(self.a)
+        self.nodes.await_votes()
+        self.b.kill()
+        self.c.kill()
+        try:
+            self.assertIn(self.attempt(self.a).connack.codes, ((0x88,), ()))
+        except ConnectionError:
+            pass  # The node has closed its listeners.
+
+    def test_qos_2_is_exactly_once_while_nodes_die(self):
+        self.subscriber(self.a, "t", "reader", 2, **STORED).disconnect()
+        self.nodes.await_votes()
+        received, sent, stops = [], [], threading.Event()
+        threads = [threading.Thread(target=self.persist, args=each, daemon=True)
+                   for each in (("writer", Writer(sent, stops)), ("reader", Reader(received)))]
+        for thread in threads:
+            thread.start()
+        for node in (self.a, self.b, self.c):
+            await_that(lambda before=len(received): len(received) > before + 200, "messages flow")
+            node.restart()
+            self.nodes.await_votes()
+        stops.set()
+        await_that(lambda: received[-1] == b"end", lambda: f"the last message arrives: {len(received)} of {len(sent)}")
+        self.assertEqual(received, sent)
+
+    def persist(self, client_id, application):
+        """Reconnects until the application has finished."""
+        for node in itertools.islice(itertools.cycle(self.nodes.values()), 2000):
+            try:
+                with mqtt.Client(node.mqtt_port, client_id, **STORED) as client:
+                    if client.connack.codes == (0,) and application.run(client):
+                        return
+            except (OSError, IndexError, AssertionError):  # The connection has ended within a packet.
+                pass
+            time.sleep(0.05)
+
+
+class Writer:
+    """Keeps ten messages with QoS 2 in flight, and repeats them as the specification demands."""
+
+    def __init__(self, sent, stops):
+        self._sent, self._stops, self._flight = sent, stops, {}  # The payload by id; None after PUBREC.
+
+    def run(self, client):
+        for number, payload in self._flight.items():
+            client.send(client.encode_publish("t", payload, 2, packet_id=number, dup=True)) if payload else client.acknowledge("PUBREL", number)
+        while self._flight or self._sent[-1:] != [b"end"]:
+            while len(self._flight) < 10 and self._sent[-1:] != [b"end"]:
+                self._sent.append(b"end" if self._stops.is_set() else b"%d" % len(self._sent))
+                number = len(self._sent) % 65535 + 1
+                self._flight[number] = self._sent[-1]
+                client.send(client.encode_publish("t", self._sent[-1], 2, packet_id=number))
+            answer = client.next()
+            if answer.type == "PUBCOMP":
+                del self._flight[answer.id]
+            elif answer.type == "PUBREC" and answer.codes == (0,):
+                self._flight[answer.id] = None
+                client.acknowledge("PUBREL", answer.id)
+            else:
+                return False
+        return True
+
+
+class Reader:
+    def __init__(self, received):
+        self._received, self._unreleased = received, set()
+
+    def run(self, client):
+        while self._received[-1:] != [b"end"]:
+            packet = client.next()
+            if packet.type == "PUBLISH":
+                if packet.id not in self._unreleased:
+                    self._received.append(packet.payload)
+                self._unreleased.add(packet.id)
+                client.acknowledge("PUBREC", packet.id)
+            elif packet.type == "PUBREL":
+                self._unreleased.discard(packet.id)
+                client.acknowledge("PUBCOMP", packet.id)
+            else:
+                return False
+        return True
+
+
+class TwoSites(MqttTest):
+    def test_a_client_finds_its_session_after_a_failover_which_sends_no_wills(self):
+        sites = Sites(settings=QUORUM)
+        with_mqtt(*sites.nodes)
+        self.enterContext(sites)
+        self.subscriber(sites.east.node, "t/#", "device", **STORED).disconnect()
+        self.connect(sites.east.node, will={"topic": "t/will", "payload": b"will", "qos": 1}).publish("t/a", b"kept", retain=True)
+        sites.await_copy()
+        sites.east.kill()
+        sites.failover()
+        await_that(lambda: len(sites.west.node.rows("list_mqtt_sessions")) == 1, "the other session has ended")
+        client = self.connect(sites.west.node, "device", **STORED)
+        client.publish("t/end", b"end")
+        self.assertEqual(payloads(client.receive_until(b"end")), [b"kept"])
+        self.assertEqual(self.subscriber(sites.west.node, "t/a").receive().payload, b"kept")
+
+    def test_sessions_survive_a_switchover_and_its_return(self):
+        sites = Sites(settings=QUORUM)
+        with_mqtt(*sites.nodes)
+        self.enterContext(sites)
+        self.subscriber(sites.east.node, "t/#", "device", **STORED).disconnect()
+        for name in ("a", "b"):
+            self.connect(sites.active.node).publish(f"t/{name}", name.encode(), retain=True)
+            sites.await_copy()
+            sites.switchover()
+        client = self.connect(sites.east.node, "device", **STORED)
+        self.assertEqual([client.receive().payload for _ in "ab"], [b"a", b"b"])
+        self.assertEqual([row["topic"] for row in sites.east.node.rows("list_retained_messages")], ["t/a", "t/b"])
+
+
+class AtSize(WithCluster):
+    only_if_named = "it takes minutes"
+    TOPICS = 1_000_000
+
+    def assert_all_topics(self, node):
+        def count():
+            ended = node.attempt("list_retained_messages", "topic", "--silent")
+            return ended.returncode == 0 and len(ended.stdout.splitlines())
+        self.assertEqual(await_that(count, f"{node.name} lists the topics"), self.TOPICS)
+
+    def test_a_million_topics_survive_a_restart_an_empty_disk_and_a_restore(self):
+        writer = self.connect(self.a)
+        for first in range(0, self.TOPICS, 1000):
+            writer.send(b"".join(writer.encode_publish(f"{n // 100_000}/{n}", b"%020d" % n, retain=True) for n in range(first, first + 1000)))
+        writer.publish("end")
+        reader, began = self.subscriber(self.b, "3/#", qos=0), time.monotonic()
+        self.assertEqual(len({reader.next().topic for _ in range(100_000)}), 100_000)
+        print(f"100,000 retained messages took {time.monotonic() - began:.1f} s")
+        await_that(lambda: all(row["first_offset"] > 0 for row in self.a.rows("stream_status", STATE)), "the stream is compacted", 200, 2)
+        for node in self.nodes.values():
+            node.kill()
+        self.nodes.start()
+        self.assert_all_topics(self.a)
+        self.nodes.await_votes()
+        self.c.kill()
+        self.c.wipe()
+        self.c.start()
+        self.assert_all_topics(self.c)
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.b.ctl("backup", backup)
+        other = self.enterContext(Node())
+        other.ctl("restore", backup)
+        self.assert_all_topics(other)

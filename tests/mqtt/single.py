@@ -1,0 +1,279 @@
+"""MQTT on one node."""
+
+import tempfile
+
+from tests.harness import mqtt
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
+from tests.mqtt.nodes import STATE, STORED, MqttTest, payloads, queues, with_mqtt
+
+ANN = ("ann", "secret-of-ann")
+
+
+class OneNode(MqttTest):
+    def start(self, settings=None):
+        node = Node(settings=settings, management=True)
+        with_mqtt(node)
+        return self.enterContext(node)
+
+    @staticmethod
+    def add_ann(node, topics):
+        node.ctl("add_user", *ANN)
+        node.ctl("set_permissions", "ann", *["^(mqtt-subscription-{client_id}qos.|amq.topic)$"] * 3)
+        node.ctl("set_topic_permissions", "ann", "amq.topic", topics, topics)
+
+    def test_permissions_know_the_client_id(self):
+        node = self.start()
+        self.add_ann(node, r"^own\.{client_id}$")
+        self.assertEqual(self.connect(node, "a", login=ANN).publish("own/a", retain=True), 0x10)
+        for client_id in (".*", "a|b", "a-z"):  # CVE-2026-44838
+            self.assertEqual(self.connect(node, client_id, login=ANN).subscribe("own/a"), 0x87)
+        thief = self.connect(node, "b", login=ANN)
+        thief.send(thief.encode_publish("own/a", b"forged", retain=True))
+        self.assertEqual(thief.await_end(), 0x87)
+        self.assertEqual(node.rows("list_retained_messages"), [])
+        self.assertEqual(self.attempt(node, "b", login=ANN, will={"topic": "own/a", "payload": b""}).connack.codes, (0x87,))
+        steps = node.rows("explain_access", "ann", "--exchange", "amq.topic", "--key", "own.a", "--right", "read", "--client-id", "a")
+        self.assertEqual({step["answer"] for step in steps}, {"allowed"})
+
+    def test_a_client_id_is_no_wildcard(self):
+        node = self.start()
+        self.add_ann(node, r"^own\.{client_id}\.")
+        self.assertEqual(self.connect(node, "*", login=ANN).subscribe("own/+/#"), 0x87)
+
+    def test_a_user_without_permissions_cannot_end_the_session_of_another(self):
+        node = self.start()
+        node.ctl("add_user", *ANN)
+        node.ctl("set_permissions", "ann", "^$", "^$", "^$")
+        self.subscriber(node, "$share/g/jobs", "worker", **STORED).disconnect()
+        self.connect(node).publish("jobs", b"job")
+        self.assertEqual(self.attempt(node, "worker", login=ANN).connack.codes, (0x87,))
+        self.assertEqual(self.connect(node, "worker", **STORED).receive().payload, b"job")
+
+    def test_a_user_without_permissions_cannot_reserve_an_id(self):
+        node = self.start()
+        for name, write in (("ann", "^$"), ("sensor", "amq.topic")):
+            node.ctl("add_user", name, ANN[1])
+            node.ctl("set_permissions", name, "^$", write, "^$")
+            self.assertEqual(self.attempt(node, "sensor", login=(name, ANN[1]), **STORED).connack.codes, (0,))
+
+    def test_a_client_learns_that_it_must_subscribe_again(self):
+        node = self.start()
+        client = self.subscriber(node, "news", "device", qos=0, **STORED)
+        client.subscribe("orders")
+        client.disconnect()
+        self.connect(node).publish("orders", b"order")
+        node.ctl("delete_queue", "mqtt-subscription-deviceqos0")
+        client = self.connect(node, "device", **STORED)
+        self.assertEqual((client.has_session, client.receive().payload), (False, b"order"))
+        client.subscribe("orders")
+        self.assertTrue(self.connect(node, "device", **STORED).has_session)
+
+    def test_further_routing_keys_give_no_access(self):
+        node = self.start()
+        self.add_ann(node, r"^(t\.a\.|[^.]+$)")
+        reader = self.subscriber(node, "+", "reader", login=ANN, receive_max=1)
+        self.assertEqual(reader.subscribe("t.a.x/+"), 1)
+        writer = self.connect(node)
+        writer.publish("first", b"first")
+        first = reader.next()
+        self.assertEqual(writer.publish("secret/" + "x" * 300, b"long"), 0x10)
+        writer.publish("secret.key", b"dotted")
+        self.assertTrue(node.api("POST", "/exchanges/%2F/amq.topic/publish", {
+            "routing_key": "t/a/x.y", "payload": "slashes", "payload_encoding": "string", "properties": {}})[1]["routed"])
+        reader.unsubscribe("+")
+        writer.publish("t.a.x/end", b"end")
+        reader.acknowledge("PUBACK", first.id)
+        self.assertEqual(reader.receive_until(b"end"), [])
+
+    def test_a_retained_message_reaches_subscribers_although_its_sender_closes_at_once(self):
+        node = self.start()
+        reader = self.subscriber(node, "sensors/+")
+        for number in range(10):
+            with self.connect(node) as sensor:
+                sensor.publish(f"sensors/{number}", b"%d" % number, qos=0, retain=True)
+            self.assertEqual(reader.receive().payload, b"%d" % number)
+
+    def test_a_release_of_an_unknown_id_is_not_stored(self):
+        node = self.start()
+        self.assertEqual(self.attempt(node, "x" * 4097).connack.codes, (0x85,))
+        client = self.connect(node, "x" * 4096, **STORED)
+        before = node.rows("stream_status", STATE)[0]["offset"]
+        for packet_id in range(1, 100):
+            client.acknowledge("PUBREL", packet_id)
+            self.assertEqual(client.expect("PUBCOMP").codes, (0x92,))
+        self.assertLess(node.rows("stream_status", STATE)[0]["offset"], before + 10)
+
+    def test_stored_sessions_leave_memory_for_other_clients(self):
+        node = self.start()
+        node.ctl("set_vhost_limits", '{"max-memory-bytes": 4000000}')
+        for number in range(1000):
+            with self.attempt(node, f"{number:04000}", **STORED) as client:
+                if client.connack.codes != (0,):
+                    break
+        self.assertEqual(client.connack.codes, (0x97,))
+        self.assertLess(number, 200)
+        self.assertEqual(self.subscriber(node, "t").publish("t"), 0)
+
+    def test_wills_wait_at_a_quota(self):
+        node = self.start()
+        self.subscriber(node, "wills", "mourner", **STORED).disconnect()
+        node.ctl("set_vhost_limits", '{"max-stored-bytes": 1000000}')
+        for _ in range(100):
+            self.connect(node, "flapping", will={"topic": "wills", "payload": bytes(60_000), "qos": 1}).drop()
+        self.connect(node, "last", will={"topic": "wills", "payload": b"last" + bytes(60_000), "qos": 1}).drop()
+        node.await_log("mqtt.will_refused")
+        node.ctl("clear_vhost_limits")
+        self.assertLess(len(self.connect(node, "mourner", **STORED).receive_until(b"last" + bytes(60_000))), 50)
+
+    def test_a_user_cannot_resume_topics_that_it_may_not_read(self):
+        node = self.start()
+        self.add_ann(node, "^own")
+        owner = self.subscriber(node, "secret", "device", **STORED)
+        self.assertEqual(self.attempt(node, "device", login=ANN, **STORED).connack.codes, (0x87,))
+        owner.publish("secret", b"still connected")
+        self.assertEqual(owner.receive().payload, b"still connected")
+
+    def test_revoked_permissions_end_subscriptions_and_wills(self):
+        node = self.start()
+        self.add_ann(node, "^own")
+        reader = self.subscriber(node, "own/#")
+        will = {"topic": "own/will", "payload": b"forbidden", "qos": 1}
+        self.connect(node, "gone", login=ANN, will=will | {"will_delay": 600}, **STORED).drop()
+        client = self.subscriber(node, "own/a", "present", login=ANN, will=will)
+        node.ctl("set_topic_permissions", "ann", "amq.topic", "^$", "^$")
+        self.assertEqual(client.await_end(), 0x87)
+        node.ctl("delete_mqtt_session", "gone")
+        node.await_log("mqtt.will_refused")
+        reader.publish("own/end", b"end")
+        self.assertEqual(reader.receive_until(b"end"), [])
+
+    def test_users_and_policies_cannot_touch_the_state(self):
+        node = self.start()
+        self.connect(node).publish("t", b"kept", retain=True)
+        node.ctl("set_policy", "all", ".*", '{"max-age": "1s"}')
+        self.assertEqual([row["policy"] for row in node.rows("list_queues", "name", "policy")], [""])
+        self.assertIn(node.api("DELETE", f"/queues/%2F/{STATE}")[0], (401, 403))
+        client = node.client()
+        client.say("basic.consume", {"queue": STATE})
+        self.assertEqual(client.next().name, "channel.close")
+        self.assertEqual(node.api("GET", "/definitions")[1]["queues"], [])
+
+    def test_sessions_and_retained_messages_survive_a_crash_and_wills_follow_it(self):
+        node = self.start()
+        self.subscriber(node, "t/#", "device", **STORED).disconnect()
+        self.connect(node, will={"topic": "t/will", "payload": b"will", "qos": 1}).publish("t/a", b"kept", retain=True)
+        node.restart()
+        self.assertEqual(payloads(self.connect(node, "device", **STORED).receive_until(b"will")), [b"kept"])
+        self.assertEqual(self.subscriber(node, "t/+").receive()[4:7], (b"kept", 1, True))
+
+    def test_expiry_deletes_the_queues_of_sessions_and_shares(self):
+        node = self.start()
+        self.subscriber(node, "t", "stays", **STORED).disconnect()
+        client = self.subscriber(node, "t", "expires", **STORED)
+        self.assertEqual((client.subscribe("u", 0), client.subscribe("$share/g/t")), (0, 1))
+        self.assertEqual(len(queues(node)), 4)
+        client.disconnect(session_expiry=1)
+        await_that(lambda: queues(node) == {"mqtt-subscription-staysqos1"}, "only one session is left")
+        self.assertFalse(self.connect(node, "expires", **STORED).has_session)
+
+    def test_an_imported_queue_becomes_a_session(self):
+        node = self.start()
+        name = "mqtt-subscription-oldqos1"
+        self.assertLess(node.api("POST", "/definitions", {
+            "queues": [{"vhost": "/", "name": name, "durable": True, "auto_delete": False, "arguments": {"x-expires": 86400000}}],
+            "bindings": [{"vhost": "/", "source": "amq.topic", "destination": name, "destination_type": "queue",
+                          "routing_key": "v1.0.*", "arguments": {}}]})[0], 300)
+        self.connect(node).publish("v1.0/a", b"waits")
+        client = self.connect(node, "old", version=4, clean=False)
+        self.assertEqual((client.has_session, client.receive()[3:5]), (True, ("v1.0/a", b"waits")))
+
+    def test_a_full_queue_refuses_visibly(self):
+        node = self.start()
+        node.ctl("set_policy", "short", "^mqtt-", '{"max-length": 1, "overflow": "reject-publish"}')
+        self.subscriber(node, "t", "device", **STORED).disconnect()
+        self.assertEqual([self.connect(node, **STORED).publish("t", qos=qos) for qos in (1, 1, 2)], [0, 0x97, 0x97])
+        old = self.connect(node, version=4)
+        old.send(old.encode_publish("t", qos=1))
+        self.assertEqual(old.next().type, "CLOSED")
+
+    def test_retained_messages_have_a_limit(self):  # GHSA-5jgm-jxp7-gwjh
+        node = self.start({"mqtt.retained_message_store.max_messages": 2})
+        client = self.connect(node)
+        self.assertEqual([client.publish(topic, b"x", retain=True) for topic in "abca"], [0x10, 0x10, 0x97, 0x10])
+        client.publish("a", b"x", retain=True, expiry=1)
+        await_that(lambda: client.publish("c", b"x", retain=True) == 0x10, "the expired message makes room")
+
+    def test_a_subscriber_connects_during_an_alarm(self):
+        node = self.start()
+        self.connect(node).publish("t", b"kept", retain=True)
+        node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+        writer = self.connect(node, "writer")
+        writer.send(writer.encode_publish("t", b"later", 1))
+        reader = self.subscriber(node, "t")
+        self.assertEqual(reader.receive().payload, b"kept")
+        await_that(lambda: {"client_id": "writer", "state": "blocked"} in node.rows("list_mqtt_connections", "client_id", "state"),
+                   "the publisher is blocked")
+        node.ctl("set_vm_memory_high_watermark", "0.6")
+        self.assertEqual(reader.receive().payload, b"later")
+
+    def test_a_slow_subscriber_loses_counted_messages_with_qos_0(self):
+        node = self.start({"warren.mqtt.qos0_backlog_max": "100KB"})
+        self.subscriber(node, "t", "slow", qos=0)
+        writer = self.connect(node)
+        for _ in range(400):
+            writer.publish("t", bytes(100_000))
+        self.assertRegex(node.ctl("balance", "mqtt-subscription-slowqos0"), r"over the length limit +[1-9]")
+
+    def test_operators_list_and_delete(self):
+        node = self.start()
+        self.assertEqual(node.rows("list_mqtt_sessions"), [])
+        client = self.subscriber(node, "t", "device", will={"topic": "w/1", "payload": b"gone", "retain": True}, **STORED)
+        self.assertEqual(node.api("GET", "/mqtt/sessions/%2F")[1]["items"][0]["will_topic"], "w/1")
+        self.assertEqual(node.api("DELETE", "/mqtt/sessions/%2F/device")[0], 204)
+        self.assertEqual((client.await_end(), queues(node), node.rows("list_mqtt_sessions")), (0x98, set(), []))
+        await_that(lambda: node.rows("list_retained_messages", "--topic", "w/+"), "the will is retained")
+        self.assertEqual(node.api("GET", "/mqtt/retained/%2F")[1]["items"][0]["payload"], "gone")
+        node.ctl("delete_retained_message", "w/1")
+        self.assertEqual(node.api("DELETE", "/mqtt/retained/%2F/w%2F1")[0], 404)
+
+    def test_clients_wait_for_the_upgrade(self):
+        node = self.start({"warren.cluster.protocol_max": 15})
+        connack = self.attempt(node).connack
+        self.assertEqual(connack.codes, (0x88,))
+        self.assertIn("upgraded", dict(connack.properties)["reason_string"])
+
+    def test_a_restore_has_the_sessions_and_sends_no_wills(self):
+        node, backup = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.subscriber(node, "t/#", "device", **STORED).disconnect()
+        self.connect(node, "present", will={"topic": "t/will", "payload": b"will", "qos": 1}).publish("t/a", b"kept", retain=True)
+        node.ctl("backup", backup)
+        other = self.start()
+        other.ctl("restore", backup)
+        await_that(lambda: [row["client_id"] for row in other.rows("list_mqtt_sessions")] == ["device"], "the other session has ended")
+        client = self.connect(other, "device", **STORED)
+        client.publish("t/end", b"end")
+        self.assertEqual(payloads(client.receive_until(b"end")), [b"kept"])
+        self.assertEqual(self.subscriber(other, "t/a").receive().payload, b"kept")
+
+    def test_a_restore_does_not_append_to_the_state(self):
+        node, backup = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.subscriber(node, "$share/g/jobs", "worker", **STORED).disconnect()
+        self.connect(node).publish("jobs", b"old", retain=True)
+        node.ctl("backup", backup)
+        other = self.start()
+        self.connect(other).publish("jobs", b"new", retain=True)
+        self.assertIn("because an MQTT client has connected", other.attempt("restore", backup).stderr)
+        self.assertIn("is left out", other.attempt("restore", backup, "--append").stderr)
+        other.restart()
+        self.assertEqual(self.subscriber(other, "jobs").receive().payload, b"new")
+        self.connect(other, "brief", clean=False, session_expiry=2).disconnect()
+        await_that(lambda: "brief" not in other.ctl("list_mqtt_sessions"), "the node has done its duties")
+        self.assertEqual(self.subscriber(other, "$share/g/jobs").receive().payload, b"old")
+
+    def test_a_client_that_never_reads_is_not_read(self):  # CVE-2023-28366
+        client = self.connect(self.start())
+        client.socket.settimeout(5)
+        with self.assertRaises(TimeoutError):
+            for _ in range(1000):
+                client.send(mqtt.packet("PINGREQ") * 100_000)
