@@ -18,6 +18,7 @@ class History:
     stored: int = 0  # Confirmed or received.
     received: int = 0  # Each of them is acknowledged in the end.
     deliveries: int = 0  # Includes repetitions.
+    resent: int = 0  # Further copies, which the queue must drop as duplicates.
 
 
 def why_unavailable(cluster):
@@ -88,8 +89,9 @@ def _of_stream(history, row):
 
 
 def _published(history, row):
-    yield "published", row["arrivals"]["published"], history.stored, history.sent
-    yield "stored", row["in"] - row["departures"]["refused"], history.stored, history.sent
+    duplicates = min(row["departures"].get("duplicate", 0), history.resent)
+    yield "published", row["arrivals"]["published"] - duplicates, history.stored, history.sent
+    yield "stored", row["in"] - row["departures"]["refused"] - duplicates, history.stored, history.sent
     yield from _only(row, "arrivals", "published")
 
 
@@ -98,7 +100,8 @@ def _of_queue(history, row):
     # Clients cannot see how often a delivery has failed.
     acknowledged, dead = row["departures"]["acknowledged"], row["departures"]["delivery_limit"]
     yield "acknowledged", acknowledged, history.received - dead, history.received
-    yield from _only(row, "departures", "acknowledged", "refused", "delivery_limit")
+    yield "duplicate", row["departures"].get("duplicate", 0), 0, history.resent
+    yield from _only(row, "departures", "acknowledged", "refused", "delivery_limit", "duplicate")
     yield _exactly("discarded", row["discarded"], dead)
 
 

@@ -31,7 +31,7 @@ class Stream:
 
     def __init__(self, number, queue, publisher, route, source):
         self.number, self.queue, self.publisher, self.route = number, queue, publisher, route
-        self.source, self.deliveries = source, 0
+        self.source, self.deliveries, self.resent = source, 0, 0
         self.marks = bytearray()
         self.received_at = array.array("f")  # Seconds since the ledger began; 0: not yet.
         self.settled_at = array.array("f")
@@ -133,6 +133,7 @@ class Ledger:
             history.stored += sum(count for mark, count in marks.items() if mark & (_CONFIRMED | _RECEIVED))
             history.received += sum(count for mark, count in marks.items() if mark & _RECEIVED)
             history.deliveries += stream.deliveries
+            history.resent += stream.resent
         return found
 
     def waiting(self, queue):

@@ -6,7 +6,7 @@ import functools
 import threading
 import time
 
-from chaos.hosts import amqp, amqp10, balance, clients
+from chaos.hosts import amqp, amqp10, balance, clients, mqtt
 from chaos.hosts.ledger import Ledger
 
 _QUIET = 0.5  # Seconds without a delivery, after which consumers stop.
@@ -135,8 +135,8 @@ class Load:
         return self.ledger.counts["received"] > before
 
     def _restart_consumers(self):
-        ended = [each for each in self._consumers if isinstance(each, (clients.Consumer, clients.Poller, amqp10.Consumer))
-                 and each in self._tasks and self._tasks[each].done()]
+        of_queues = (clients.Consumer, clients.Poller, amqp10.Consumer, mqtt.Subscriber)
+        ended = [each for each in self._consumers if isinstance(each, of_queues) and each in self._tasks and self._tasks[each].done()]
         for consumer in ended:
             consumer.stops = False
         self._run(ended)

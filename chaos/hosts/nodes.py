@@ -16,7 +16,7 @@ import subprocess
 import threading
 import time
 
-from chaos.hosts import block_device, power, stream_protocol, usage
+from chaos.hosts import block_device, mqtt, power, stream_protocol, usage
 from chaos.hosts.cgroups import Cgroup
 from chaos.hosts.member import Group, Member
 from tests.harness import certificates, http_client
@@ -89,6 +89,7 @@ class Node(Member):
             "listeners.tcp.default": f"{self.address}:5672",
             **({"stream.listeners.tcp.1": f"{self.address}:{stream_protocol.PORT}"}
                if stream_protocol.PLUGIN in settings else {}),
+            **({"mqtt.listeners.tcp.1": f"{self.address}:{mqtt.PORT}"} if mqtt.PLUGIN in settings else {}),
             "prometheus.tcp.ip": self.address,
             **({"management.tcp.ip": self.address} if network.has_proxies else {}),
             "warren.cluster.listener": f"{self.address}:25672",

@@ -1,0 +1,9 @@
+"""Times at which a client of MQTT did not find its stored session, or its latest retained message."""
+
+from chaos.hosts.bounds import AtMost
+
+BOUND = AtMost(0)
+
+
+def measure(trial):
+    return trial.ledger.counts["sessions"], trial.ledger.examples["sessions"]
