@@ -26,6 +26,18 @@ absl::Duration DelayOfWill(const SessionRecord& record) {
   return std::min(ExpiryOf(record), absl::Seconds(record.will->delay_seconds));
 }
 
+bool HasShares(const VhostContext& context, std::string_view client_id) {
+  const std::string prefix = RowPrefix(kPartRow, client_id) + kSharedPart;
+  const auto first = context.table.rows().lower_bound(std::string_view(prefix));
+  return first != context.table.rows().end() && first->key().starts_with(prefix);
+}
+
+bool HasSubscriptions(const VhostContext& context, std::string_view client_id) {
+  return context.FindQueue(QueueOfSession(client_id, 0)) != nullptr ||
+         context.FindQueue(QueueOfSession(client_id, 1)) != nullptr ||
+         HasShares(context, client_id);
+}
+
 absl::Status NotTheOwner() {
   return absl::AbortedError("the connection no longer owns its session");
 }
@@ -46,11 +58,7 @@ absl::Status Sessions::Admit(const Claim& claim, const Table::Row* row) const {
   const bool is_added = claim.expiry_seconds > 0 && ExpiryOf(old) == absl::ZeroDuration();
   if (is_added && context_.quota != nullptr && !context_.quota->HasSpareMemory())
     return absl::ResourceExhaustedError(context_.quota->WhyStopped(Quota::kMemoryBytes));
-  const std::string shares = RowPrefix(kPartRow, claim.client_id) + kSharedPart;
-  const Table::Rows& rows = context_.table.rows();
-  const auto share = rows.lower_bound(std::string_view(shares));
-  if (claim.may_displace_users || old.user == claim.user || share == rows.end() ||
-      !share->key().starts_with(shares))
+  if (claim.may_displace_users || old.user == claim.user || !HasShares(context_, claim.client_id))
     return absl::OkStatus();
   return absl::PermissionDeniedError(
       "the client id belongs to another user, and this one may not configure its queues");
@@ -70,7 +78,9 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   if (row != nullptr) {
     const SessionRecord old = SessionRecord::Decode(row->value());
     const absl::Duration offline_for = OfflineFor(claim.client_id);
-    const bool ends = claim.is_clean || offline_for >= ExpiryOf(old);
+    // Anybody can leave an empty session. A client that resumed it would not subscribe.
+    const bool is_foreign = old.user != claim.user && !HasSubscriptions(context_, claim.client_id);
+    const bool ends = claim.is_clean || is_foreign || offline_for >= ExpiryOf(old);
     past = ends ? Claimed::Past::kEnded : Claimed::Past::kResumed;
     if (ends) change.EraseAll(RowPrefix(kPartRow, claim.client_id));
     const bool cancels_will = !ends && old.user == claim.user && offline_for < DelayOfWill(old);

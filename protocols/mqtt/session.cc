@@ -64,7 +64,8 @@ void MqttSession::Open(const std::optional<Publish>& will) {
   Inspect([this, stored = std::move(stored)]() mutable {
     access().Require({.deleted_queues = {QueueOfSession(connection_.client_id(), 1)}},
                      [this, stored = std::move(stored)](const Refusal& refusal) mutable {
-                       Take(std::move(stored), /*may_displace_users=*/!refusal);
+                       may_configure_ = !refusal;
+                       Take(std::move(stored));
                      });
   });
 }
@@ -122,7 +123,7 @@ QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {
   return needs;
 }
 
-void MqttSession::Take(std::optional<Will> will, bool may_displace_users) {
+void MqttSession::Take(std::optional<Will> will) {
   const Terms& terms = connection_.terms();
   has_claimed_ = true;
   store().Take(connection_.vhost(),
@@ -130,7 +131,7 @@ void MqttSession::Take(std::optional<Will> will, bool may_displace_users) {
                 .connection = connection_.id(),
                 .is_clean = terms.is_clean,
                 .user = connection_.user(),
-                .may_displace_users = may_displace_users,
+                .may_displace_users = may_configure_,
                 .expiry_seconds = terms.expiry_seconds,
                 .will = std::move(will),
                 .evicted = OnShard<Eviction>(connection_.platform(), Guard([this](Eviction why) {
@@ -150,26 +151,49 @@ void MqttSession::OnTaken(Claimed claimed) {
         claimed.past == Claimed::Past::kResumed ||
         (claimed.past == Claimed::Past::kNone && (is_stored_queue(0) || is_stored_queue(1)));
     if (!resumes) return DeleteOldQueues(0);
-    std::vector<Subscription> shared;
-    for (const Part& part : claimed.parts) {
-      receiver_.Resume(part);
-      sender_.Resume(part);
-      if (part.name.starts_with(kQueuePart)) CheckQueue(part);
-      if (!part.name.starts_with(kSharedPart)) continue;
-      if (std::optional<Subscription> each = Subscription::FromPart(part.value))
-        shared.push_back(*std::move(each));
+    Resume(claimed.parts);
+  });
+}
+
+// A session that has lost subscriptions tells its client that there is no session. The client then
+// subscribes again, and forgets its packet ids. The messages of the remaining queues stay.
+void MqttSession::Resume(std::vector<Part> parts) {
+  std::vector<Subscription> shared;
+  QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange};
+  for (const Part& part : parts) {
+    if (part.name.starts_with(kQueuePart)) CheckQueue(part);
+    std::optional<Subscription> each =
+        part.name.starts_with(kSharedPart) ? Subscription::FromPart(part.value) : std::nullopt;
+    if (!each) continue;
+    needs.bound_keys.push_back(KeyOf(each->filter()));
+    needs.read_queues.push_back(each->queue);
+    shared.push_back(*std::move(each));
+  }
+  access().Require(std::move(needs), [this, parts = std::move(parts),
+                                      shared = std::move(shared)](const Refusal& refusal) mutable {
+    if (refusal) {
+      ReportError(*refusal);
+      shared.clear();
+    }
+    is_present_ = !refusal && lost_parts_.empty();
+    for (const Part& part : parts) {
+      if (is_present_) {
+        receiver_.Resume(part);
+        sender_.Resume(part);
+      } else if (!part.name.starts_with(kQueuePart) && !part.name.starts_with(kSharedPart)) {
+        SetPart(part.name, std::nullopt, nullptr);
+      }
     }
     ChargeSubscriptions();
     ResumeQueues(0, std::move(shared));
   });
 }
 
-// The client must subscribe again. The messages of its other queue stay.
 void MqttSession::CheckQueue(const Part& part) {
   const std::string name =
       QueueOfSession(connection_.client_id(), part.name.ends_with('0') ? 0 : 1);
   if (FindQueue(name) != nullptr) return;
-  has_lost_queue_ = true;
+  lost_parts_.push_back(part.name);
   ReportError(amqp::Refuse(amqp::ReplyCode::kNotFound,
                            absl::StrCat("the session has lost its queue '", name, "'")));
 }
@@ -203,11 +227,7 @@ void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
   }
   if (shared.empty()) {
     farewell_.sends_will = true;
-    connection_.Accept(/*has_session=*/!has_lost_queue_);
-    for (uint8_t each = 0; each < kQueuesOfSession && has_lost_queue_; ++each) {
-      if (FindQueue(QueueOfSession(connection_.client_id(), each)) == nullptr)
-        SetPart({kQueuePart, each == 0 ? '0' : '1'}, std::nullopt, nullptr);
-    }
+    connection_.Accept(/*has_session=*/is_present_);
     return sender_.Start();
   }
   Subscription next = std::move(shared.back());
@@ -220,6 +240,9 @@ void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
 // ---- Packets
 
 void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
+  // The client has got its CONNACK.
+  for (; may_configure_ && !lost_parts_.empty(); lost_parts_.pop_back())
+    SetPart(lost_parts_.back(), std::nullopt, nullptr);
   const Type type = header.type();
   const Version version = connection_.terms().version;
   if (type == Type::kPublish) return OnPublish(header.first, body);

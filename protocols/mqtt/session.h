@@ -66,8 +66,9 @@ class MqttSession final : public ClientChannel {
   void Inspect(base::Callback<void()> then);
   void LoadSubscriptions(uint8_t qos, base::Callback<void()> then);
   QueueAccess::Needs NeedsOfSubscriptions() const;
-  void Take(std::optional<Will> will, bool may_displace_users);
+  void Take(std::optional<Will> will);
   void OnTaken(Claimed claimed);
+  void Resume(std::vector<Part> parts);
   void CheckQueue(const Part& part);
   void DeleteOldQueues(uint8_t qos);
   void ResumeQueues(uint8_t qos, std::vector<Subscription> shared);
@@ -112,8 +113,10 @@ class MqttSession final : public ClientChannel {
   std::vector<std::string> aliases_;  // The topics of the client's aliases, from 1 on.
   std::string will_key_;              // Empty: no will.
   Farewell farewell_{.sends_will = false};
+  std::vector<std::string> lost_parts_;  // Of deleted queues, until the client knows.
   bool has_claimed_ = false;
-  bool has_lost_queue_ = false;
+  bool may_configure_ = false;  // The queues of the session.
+  bool is_present_ = false;     // As CONNACK reports it.
   bool is_busy_ = false;
   bool is_disconnecting_ = false;
 };

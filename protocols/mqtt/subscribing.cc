@@ -122,6 +122,8 @@ void MqttSession::Add(Subscription added, Step done) {
   const auto subscription = std::make_shared<const Subscription>(std::move(added));
   const bool is_new_member = subscription->is_shared() && request_ != nullptr &&
                              subscriptions_.Find(subscription->name) == nullptr;
+  // A membership protects the client id against users who lack this permission.
+  if (is_new_member) needs.deleted_queues = {QueueOfSession(connection_.client_id(), 1)};
   Step finish = [this, subscription, is_new_member,
                  done = std::move(done)](Refusal refusal) mutable {
     if (!refusal || !is_new_member) return done(std::move(refusal));

@@ -64,10 +64,34 @@ class OneNode(MqttTest):
         client.disconnect()
         self.connect(node).publish("orders", b"order")
         node.ctl("delete_queue", "mqtt-subscription-deviceqos0")
+        self.connect(node, "device", **STORED).drop()  # It may not have got its CONNACK.
         client = self.connect(node, "device", **STORED)
         self.assertEqual((client.has_session, client.receive().payload), (False, b"order"))
         client.subscribe("orders")
         self.assertTrue(self.connect(node, "device", **STORED).has_session)
+
+    def test_a_session_that_has_lost_a_queue_forgets_its_packet_ids(self):
+        node = self.start()
+        reader = self.subscriber(node, "count")
+        device = self.subscriber(node, "orders", "device", **STORED)
+        for is_second in (False, True):
+            device.send(device.encode_publish("count", b"+1", 2, packet_id=1))
+            device.expect("PUBREC")
+            if not is_second:
+                device.drop()
+                node.ctl("delete_queue", "mqtt-subscription-deviceqos1")
+                device = self.connect(node, "device", **STORED)
+        reader.publish("count", b"end")
+        self.assertEqual(payloads(reader.receive_until(b"end")), [b"+1", b"+1"])
+
+    def test_another_user_cannot_leave_a_session_that_deceives_or_excludes_a_device(self):
+        node = self.start()
+        self.add_ann(node, "^own")
+        self.connect(node, "first", **STORED).disconnect()
+        self.assertFalse(self.connect(node, "first", login=ANN, **STORED).has_session)
+        self.subscriber(node, "$share/g/secret", "second", **STORED).disconnect()
+        connack = self.attempt(node, "second", login=ANN, **STORED).connack
+        self.assertEqual((connack.codes, connack.retain), ((0,), False))
 
     def test_further_routing_keys_give_no_access(self):
         node = self.start()
