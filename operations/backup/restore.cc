@@ -28,6 +28,7 @@
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/records/limits.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "formats/stream/chunk.h"
 #include "operations/backup/holding_queues.h"
@@ -154,8 +155,14 @@ class Restoring {
     WARREN_ASSIGN_OR_RETURN(cluster::Command command, cluster::DecodeCommand(step_.definitions()));
     auto* const all = std::get_if<cluster::Batch>(&command);
     if (all == nullptr) return absl::InvalidArgumentError("they are not a batch");
-    if (broker_.topology()->settings().protocol < replication::kProtocolTenants)
-      LeaveOutQuotas(&all->steps);
+    const uint32_t protocol = broker_.topology()->settings().protocol;
+    const auto is_of_mqtt = [](const cluster::Step& step) {
+      const auto* const queue = std::get_if<cluster::DeclareQueue>(&step);
+      return queue != nullptr && queue->name == cluster::kMqttStateStream;
+    };
+    if (protocol < replication::kProtocolMqtt && std::ranges::any_of(all->steps, is_of_mqtt))
+      return absl::FailedPreconditionError("they include MQTT; first upgrade all nodes");
+    if (protocol < replication::kProtocolTenants) LeaveOutQuotas(&all->steps);
     RestoreAdditions additions;
     context_.LookAtState([&](const cluster::State& state) {
       additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(), step_.scope());

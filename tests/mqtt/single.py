@@ -272,6 +272,7 @@ class OneNode(MqttTest):
         self.subscriber(node, "t/#", "device", **STORED).disconnect()
         self.connect(node, "present", will={"topic": "t/will", "payload": b"will", "qos": 1}).publish("t/a", b"kept", retain=True)
         node.ctl("backup", backup)
+        self.assertIn("first upgrade", self.start({"warren.cluster.protocol_max": 15}).attempt("restore", backup).stderr)
         other = self.start()
         other.ctl("restore", backup)
         await_that(lambda: [row["client_id"] for row in other.rows("list_mqtt_sessions")] == ["device"], "the other session has ended")
