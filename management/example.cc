@@ -18,6 +18,8 @@ struct ForPath {
 // The values of the argument {name}.
 constexpr ForPath kNames[] = {
     {"/queues/", "invoices"},
+    {"/mqtt/sessions/", "oven-7"},
+    {"/mqtt/retained/", "ovens%2F7%2Fstate"},
     {"/exchanges/", "events"},
     {"policies/", "short"},
     {"/vhost-limits/", "max-queues"},

@@ -39,11 +39,12 @@ class ExampleTest : public ApiTest {
   const RouteTable table_;
 };
 
-// The test has no AMQP clients, no links, no standby and no OAuth provider.
+// The test has no clients, no links, no standby and no OAuth provider.
 bool NeedsMoreThanTheTestHas(const Route& route) {
   for (const char* const part :
        {"/connections/{name}", "/connections/{vhost}/{name}", "/channels/{name}",
-        "/{channel}/{name}", "/{node}/restart", "/auth/oauth/", "/set-aside/"}) {
+        "/{channel}/{name}", "/{node}/restart", "/auth/oauth/", "/set-aside/",
+        "/sessions/{vhost}/{name}", "/retained/{vhost}/{name}"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;

@@ -184,8 +184,8 @@ TEST(QueueCommandCodecTest, ChangedBytesAreRefusedOrAreAnotherCommand) {
 TEST(QueueCommandCodecTest, LaterVersionsAndKindsAreUnimplemented) {
   EXPECT_THAT(DecodeCommand("\x02\x12"), StatusIs(absl::StatusCode::kUnimplemented,
                                                   HasSubstr("version 2; this program supports 1")));
-  EXPECT_THAT(DecodeCommand("\x01\x15"), StatusIs(absl::StatusCode::kUnimplemented,
-                                                  HasSubstr("kind 21; this program supports 20")));
+  EXPECT_THAT(DecodeCommand("\x01\x16"), StatusIs(absl::StatusCode::kUnimplemented,
+                                                  HasSubstr("kind 22; this program supports 21")));
   EXPECT_THAT(DecodeCommand(std::string_view("\0\x12", 2)), Refused("version 0"));
   EXPECT_THAT(DecodeCommand(std::string_view("\x01\0", 2)), Refused("kind 0"));
   EXPECT_THAT(DecodeCommand(""), Refused("truncated"));
@@ -233,7 +233,7 @@ TEST(QueueCommandCodecTest, NonCanonicalSettlementIsRefused) {
   EXPECT_THAT(DecodeCommand(head + "\x04\x01\x02" + Zeros(1)), IsOk());
   EXPECT_THAT(DecodeCommand(head + "\x40\x02" + Zeros(1)), Refused("unknown flag"));
   EXPECT_THAT(DecodeCommand(head + "\x20\x02" + Zeros(1)), Refused("invalid verdict"));
-  EXPECT_THAT(DecodeCommand(head + "\x13\x02" + Zeros(1)), Refused("invalid verdict"));
+  EXPECT_THAT(DecodeCommand(head + "\x23\x02" + Zeros(1)), Refused("invalid verdict"));
   EXPECT_THAT(DecodeCommand(head + "\x04" + Zeros(1) + "\x02" + Zeros(1)),
               Refused("a consumer is repeated"));
   EXPECT_THAT(DecodeCommand(head + "\x08\x02" + Zeros(2)), Refused("invalid time"));

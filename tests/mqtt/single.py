@@ -249,7 +249,7 @@ class OneNode(MqttTest):
             writer.publish("t", bytes(100_000))
         self.assertRegex(node.ctl("balance", "mqtt-subscription-slowqos0"), r"over the length limit +[1-9]")
 
-    def test_operators_list_and_delete(self):
+    def test_the_http_api_lists_and_deletes(self):
         node = self.start()
         self.assertEqual(node.rows("list_mqtt_sessions"), [])
         client = self.subscriber(node, "t", "device", will={"topic": "w/1", "payload": b"gone", "retain": True}, **STORED)
@@ -258,8 +258,7 @@ class OneNode(MqttTest):
         self.assertEqual((client.await_end(), queues(node), node.rows("list_mqtt_sessions")), (0x98, set(), []))
         await_that(lambda: node.rows("list_retained_messages", "--topic", "w/+"), "the will is retained")
         self.assertEqual(node.api("GET", "/mqtt/retained/%2F")[1]["items"][0]["payload"], "gone")
-        node.ctl("delete_retained_message", "w/1")
-        self.assertEqual(node.api("DELETE", "/mqtt/retained/%2F/w%2F1")[0], 404)
+        self.assertEqual([node.api("DELETE", "/mqtt/retained/%2F/w%2F1")[0] for _ in range(2)], [204, 404])
 
     def test_clients_wait_for_the_upgrade(self):
         node = self.start({"warren.cluster.protocol_max": 15})

@@ -9,8 +9,8 @@ import unittest
 from tests.harness import runner
 from tests.harness.warren import Node
 from tests.warrenctl import (backup, backup_failures, backup_series, backup_status, cluster, control, diagnostics,
-                             formation, membership, messages, mirrors, objects, peer_tls, plugins, queue_types, recovery,
-                             replicas, reports, restore, scripts, streams)
+                             formation, membership, messages, mirrors, mqtt, objects, peer_tls, plugins, queue_types,
+                             recovery, replicas, reports, restore, scripts, streams)
 
 _typed = tempfile.TemporaryFile("a+b", buffering=0)  # The words of all commands, from the processes of all tests.
 _attempt = Node.attempt
@@ -40,4 +40,4 @@ if __name__ == "__main__":
     Node.attempt = _record_and_attempt
     runner.main(peer_tls, cluster, formation, recovery, replicas, membership, control, backup, backup_failures,
                 backup_series, backup_status, restore, messages, diagnostics, objects, reports, scripts, plugins, streams,
-                mirrors, queue_types, sys.modules[__name__])
+                mirrors, mqtt, queue_types, sys.modules[__name__])

@@ -82,9 +82,9 @@ TEST(FetchMessageTest, TrailingBytesAndLaterVersionsAreRefused) {
               StatusIs(absl::StatusCode::kDataLoss));
   EXPECT_THAT(DecodeFetchAnswer(kGroup, base::Bytes::Copy(answer + "x")),
               StatusIs(absl::StatusCode::kDataLoss));
-  EXPECT_THAT(DecodeFetchRequest(base::Bytes::Copy("\2" + request.substr(1))),
+  EXPECT_THAT(DecodeFetchRequest(base::Bytes::Copy("\3" + request.substr(1))),
               StatusIs(absl::StatusCode::kUnimplemented));
-  EXPECT_THAT(DecodeFetchAnswer(kGroup, base::Bytes::Copy("\2" + answer.substr(1))),
+  EXPECT_THAT(DecodeFetchAnswer(kGroup, base::Bytes::Copy("\3" + answer.substr(1))),
               StatusIs(absl::StatusCode::kUnimplemented));
 }
 
