@@ -20,6 +20,7 @@ namespace warren::links {
 namespace {
 
 constexpr absl::Duration kWriteInterval = absl::Seconds(5);
+constexpr uint64_t kAfterSwitchover = uint64_t{1} << 63;  // In Catalog::history.
 
 // The number of a node follows.
 std::string PrefixOfPosition(const LinkId& id) {
@@ -55,8 +56,12 @@ StoredPositions::Catalog StoredPositions::Catalog::Of(const broker::Topology& to
   });
   for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
     if (const cluster::GlobalParameter* const found = topology.FindGlobalParameter(name))
-      catalog.history = broker::StableHash(found->value_json, catalog.history);
+      catalog.history = broker::StableHash(found->value_json, catalog.history) & ~kAfterSwitchover;
   }
+  const cluster::GlobalParameter* const last =
+      topology.FindGlobalParameter(broker::kHistoryParameter);
+  if (last != nullptr && last->value_json.ends_with(" switchover\""))
+    catalog.history |= kAfterSwitchover;
   return catalog;
 }
 
@@ -206,7 +211,9 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   }
   if (record == nullptr) return {};
   StreamPosition position(record->state);
-  if (record->history != history_) position.OnRewound();
+  // A switchover loses nothing, and this node may not have run its static shovel for months.
+  const bool may_be_outdated = spec.is_node_local && (history_ & kAfterSwitchover) != 0;
+  if (record->history != history_ && !may_be_outdated) position.OnRewound();
   const Record now = RecordFor(spec.source);
   if (now.login != record->login) {
     position.OnOtherLogin(std::ranges::any_of(

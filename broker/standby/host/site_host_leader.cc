@@ -193,10 +193,12 @@ void SiteHost::OnTakenOver(const TakingOver& work) {
     if (IsSplitting(site)) site = *EndPairing(std::move(site));
     site.version = context_.site().version + 1;
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
-    // The queues know the other site's producers, whose names contain its groups.
+    // The queues know the other site's producers, whose names contain its groups. Links look for
+    // the last word.
     batch.steps.emplace_back(cluster::PutGlobalParameter{
         {.name = kHistoryParameter,
-         .value_json = absl::StrCat("\"", context_.Now().value(), "\"")}});
+         .value_json = absl::StrCat("\"", context_.Now().value(),
+                                    context_.site().is_planned ? " switchover\"" : "\"")}});
   } else if (site.taken_epoch != 0 && !work.done.empty()) {  // These copies were late.
     ++site.version;
     for (cluster::TakenQueue& queue : site.taken) {
