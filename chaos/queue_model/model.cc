@@ -35,7 +35,7 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
 }
 
 void Model::Upgrade(uint32_t version) {
-  if (version <= version_ || version > 5) return;
+  if (version <= version_ || version > 6) return;
   if (std::exchange(version_, version) >= 3 || version < 3) return;
   balance_ = {};
   balance_.since = now_;

@@ -280,7 +280,7 @@ void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, O
   switch (settlement.verdict) {
     case Verdict::kSettle:
     case Verdict::kSent:
-    case Verdict::kDamaged:  // Only the machine has version 6.
+    case Verdict::kDamaged:  // The driver damages no message.
       ++effects_->departures.settled;
       ++balance_.out[settlement.verdict == Verdict::kSent ? Departure::kSentWithoutAck
                                                           : Departure::kAcknowledged];

@@ -12,6 +12,8 @@ from chaos.hosts.nodes import ADMINISTRATOR
 _READS = ("List", "Show", "Check", "Print", "Wait", "Return immediately", "Count", "Find", "Answer", "Export", "Encrypt")
 EXEMPT = {
     "create_cluster": "needs a cluster that has not formed; the suite `cases` has it",
+    "delete_mqtt_session": "needs clients of MQTT; tests/mqtt has it",
+    "delete_retained_message": "needs clients of MQTT; tests/mqtt has it",
     "migrate": "needs a running RabbitMQ",
 }
 
