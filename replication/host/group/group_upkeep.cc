@@ -373,13 +373,17 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
   } else if (absl::IsDataLoss(entries.status()) || absl::IsNotFound(entries.status()) ||
              (!traits_.continues_after_lost_entries && !CanSalvage())) {
     // A read fails only if its first entry is not available.
-    fetch.OnFirstMissing([this](raft::Index index) {
-      return !traits_.continues_after_lost_entries && machine_ != nullptr &&
-             index <= applied_.index() && !machine_->IsLive(index);
+    bool is_dead = false;
+    fetch.OnFirstMissing([this, &is_dead](raft::Index index) {
+      is_dead = !traits_.continues_after_lost_entries && machine_ != nullptr &&
+                index <= applied_.index() && !machine_->IsLive(index);
+      return is_dead;
     });
-    // If no member has the entry, the requester waits until this one gives it up.
-    const bool may_give_up = traits_.continues_after_lost_entries ||
-                             (protocol() >= kProtocolDamageCounts && CanSalvage());
+    // If no member has the entry, the requester waits until this one gives it up. A follower may
+    // lack it only because it was consumed after the follower's snapshot.
+    const bool may_give_up =
+        traits_.continues_after_lost_entries ||
+        (!is_dead && leads() && protocol() >= kProtocolDamageCounts && CanSalvage());
     if (may_give_up && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.
