@@ -367,11 +367,10 @@ absl::Status Restore::Execute() {
     WARREN_RETURN_IF_ERROR(FindDeclaredQueues());
     WARREN_RETURN_IF_ERROR(MakeFillers());
     WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/false));
-    for (const bool has_ttl : {false, true}) {
-      // Dead letters wait for a copy only briefly, and opening thousands of queues takes longer.
-      WARREN_RETURN_IF_ERROR(TakeOver(has_ttl, /*has_dead_letters=*/false));
-      WARREN_RETURN_IF_ERROR(TakeOver(has_ttl, /*has_dead_letters=*/true));
-    }
+    // Dead letters wait for a copy only briefly, and opening thousands of queues takes longer.
+    for (const auto& [has_ttl, has_dead_letters] :
+         {std::pair(false, false), {false, true}, {true, false}, {true, true}})
+      WARREN_RETURN_IF_ERROR(TakeOver(has_ttl, has_dead_letters));
     std::erase_if(definitions.steps, [](const cluster::Step& step) {
       return !std::holds_alternative<cluster::AddBinding>(step);
     });
@@ -469,16 +468,16 @@ absl::Status Restore::FindDeclaredQueues() {
 absl::Status Restore::MakeFillers() {
   for (Job& job : jobs_) {
     options_.progress("preparing " + NameOfQueue(job.row->vhost(), job.row->name()));
-    if (job.state == RestoreReply::STATE_FILLING) {
-      const auto fill = [this, &job](const RestoreReply& probed) {
-        WarnOfLimit(job, probed);
-        job.filler = FillCopy(job.to, probed);
-        return absl::OkStatus();
-      };
-      WARREN_RETURN_IF_ERROR(ProbeCopy(job.to, fill));
-    } else if (job.appends && job.to.queue->machine != nullptr) {
-      job.filler = AppendToQueue(job.to);
+    if (job.state != RestoreReply::STATE_FILLING) {
+      if (job.appends && job.to.queue->machine != nullptr) job.filler = AppendToQueue(job.to);
+      continue;
     }
+    const auto fill = [this, &job](const RestoreReply& probed) {
+      WarnOfLimit(job, probed);
+      job.filler = FillCopy(job.to, probed);
+      return absl::OkStatus();
+    };
+    WARREN_RETURN_IF_ERROR(ProbeCopy(job.to, fill));
   }
   return batcher_.Flush();
 }

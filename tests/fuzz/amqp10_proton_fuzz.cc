@@ -88,9 +88,9 @@ void CompareWithProton(const Proton& proton, std::string_view input) {
 }  // namespace warren::amqp10
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  static const auto kProton = warren::amqp10::Proton::Load();
+  static const auto proton = warren::amqp10::Proton::Load();
   constexpr size_t kBytesMax = 16 << 10;  // Proton holds at most 65,535 values.
-  if (kProton && size <= kBytesMax)
-    warren::amqp10::CompareWithProton(*kProton, {reinterpret_cast<const char*>(data), size});
+  if (proton && size <= kBytesMax)
+    warren::amqp10::CompareWithProton(*proton, {reinterpret_cast<const char*>(data), size});
   return 0;
 }
