@@ -137,7 +137,11 @@ void Leader::OnLoaded(const Loaded& loaded) {
   if (peer == nullptr || !std::exchange(peer->progress.loading, false)) return;
   Progress& progress = peer->progress;
   if (loaded.entries.empty()) {
-    if (!progress.IsPaused()) SendSnapshot(*peer);
+    // After a slow read the member may have the snapshot already, and its answer would not end the
+    // wait for it.
+    const bool is_obsolete = loaded.first > Index() && progress.match() >= loaded.first;
+    if (is_obsolete) SendAppend(*peer, SendMode::kEntries);
+    if (!is_obsolete && !progress.IsPaused()) SendSnapshot(*peer);
     return;
   }
   const Index prev = loaded.first - 1;
