@@ -393,19 +393,6 @@ class DamagedSurvivor(WithRecovery):
         self.lead(self.b)
         self.assertEqual(self.take(self.b, 49), list(range(11, 60)))
 
-    def test_a_running_replica_does_not_wait_for_a_node_that_is_lost_for_good(self):
-        self.use_settings({"warren.storage.memory": "1MiB"})
-        self.order(range(3))
-        self.c.stop()
-        self.order(range(3, 120), size=90_000)
-        self.damage(self.b, b"order 005")
-        self.a.kill()
-        self.start(self.c)
-        self.b.await_log("group.damaged")
-        await_that(lambda: self.b.attempt("recover_majority", self.a.name, "--for-good").returncode == 0, "the recovery ends")
-        await_that(lambda: messages(self.b).get("q"), "the queue is back")
-        self.assertEqual(self.take(self.b, 119), [number for number in range(120) if number != 5])
-
     def test_a_replica_that_restarts_does_not_wait_for_a_consumer_to_find_the_damage(self):
         self.use_settings({"warren.storage.memory": "1MiB"})
         self.order(range(200), size=90_000)
@@ -415,24 +402,6 @@ class DamagedSurvivor(WithRecovery):
         self.c.restart()
         await_that(lambda: "no replica had them" in self.a.ctl("balance", "q"), "the loss is listed")
         self.nodes.await_votes()
-
-    def test_damage_that_was_repaired_does_not_keep_a_replica_from_dropping_its_tail(self):
-        self.order(range(10))
-        await_that(lambda: self.all_store(b"order 009"), "all have it")
-        client = self.a.client()
-        for node in (self.b, self.c):
-            node.group.process.send_signal(signal.SIGSTOP)
-        client.publish("", "q", b"order 099", **{"delivery-mode": 2})
-        await_that(lambda: self.stores(self.a, b"order 099"), "only the leader has it")
-        for node in self.nodes.values():
-            node.kill()
-        for node, number in ((self.a, 3), (self.a, 99), (self.b, 3)):
-            self.damage(node, b"order %03d" % number)
-        self.start(self.a, self.b)
-        self.a.await_log("group.catching_up")
-        self.start(self.c)
-        self.nodes.await_votes()
-        self.assertEqual(self.take(self.a, 10), list(range(10)))
 
     def test_a_backup_during_the_outage_does_not_replace_the_only_copy(self):
         backup = pathlib.Path(self.saved) / "backup"

@@ -381,9 +381,9 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
     });
     // If no member has the entry, the requester waits until this one gives it up. A follower may
     // lack it only because it was consumed after the follower's snapshot.
-    const bool may_give_up =
-        traits_.continues_after_lost_entries ||
-        (!is_dead && leads() && protocol() >= kProtocolDamageCounts && CanSalvage());
+    const bool may_give_up = traits_.continues_after_lost_entries ||
+                             (!is_dead && leads() && applied_.index() >= core_->commit() &&
+                              protocol() >= kProtocolDamageCounts && CanSalvage());
     if (may_give_up && IsComplete()) StartRepair(entries.status());
   } else {
     // The entry may be readable later. An answer without it would count as proof of its loss.
