@@ -76,7 +76,7 @@ struct SessionInfo {
   std::optional<uint64_t> seconds_left = {};  // Only while it is offline, and if it expires.
 };
 
-// What this node must do for the whole cluster.
+// The tasks of this node for the whole cluster, such as ending the sessions of lost nodes.
 struct Duties {
   bool has_alarm = false;  // Wills must wait.
   bool is_in_charge = false;

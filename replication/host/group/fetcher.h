@@ -64,7 +64,7 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
-  // What the sources have said about the missing entries above `base`.
+  // A summary of the sources' answers about the missing entries above `base`.
   struct Reports {
     bool has_replica = false;  // Any source.
     bool has_details = true;   // From all that are not lost; see FetchAnswer.
