@@ -357,7 +357,7 @@ class FailureTest(unittest.TestCase):
 
     def test_a_queue_that_gets_mirrors_does_not_depend_on_the_first_one(self):
         nodes = self.enterContext(Cluster())
-        a = nodes["a"]
+        a, b, c = nodes.values()
         declare(a, "q")
         a.client().publish_confirmed("q", bodies(0, 10))
         nodes.await_votes()
@@ -365,10 +365,11 @@ class FailureTest(unittest.TestCase):
 
         def voters():
             rows = json.loads(a.attempt("quorum_status", "q", "--formatter", "json").stdout or "[]")
-            return [row for row in rows if row["Membership"] == "voter"]
+            return {row["Node Name"] for row in rows if row["Membership"] == "voter"}
 
-        await_that(lambda: len(voters()) > 1, "a mirror votes", every=0.1)
-        self.assertEqual(len(voters()), 3)
+        # A mirror is listed when it has learnt of its promotion, so the two appear one after the other.
+        await_that(lambda: [node for node in (b, c) if node.member in voters()], "a mirror votes", every=0.1)[0].kill()
+        self.assertEqual(take_all(a, "q"), bodies(0, 10))
 
     def test_confirms_do_not_stay_on_one_replica_while_a_new_mirror_is_down(self):
         nodes = self.enterContext(Cluster())
