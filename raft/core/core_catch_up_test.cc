@@ -81,6 +81,17 @@ TEST(RaftCatchUpTest, MissingEntriesLeadToASnapshot) {
   EXPECT_EQ(In(leader.Take().send_now, kSnapshot, 2).size(), 1u);
 }
 
+TEST(RaftCatchUpTest, AFailedLoadLeadsToNoSnapshotIfTheMemberHasCaughtUp) {
+  RaftMember leader = EvictedLeader();
+  leader.TakeSnapshot();
+  AskFromTheStart(leader);
+  leader.Take();
+  leader.Receive(MakeAck({.from = 2, .term = 2}, 5));
+  leader.Take();
+  leader.Step(Loaded{.peer = NodeId(2), .first = Index(1), .entries = {}});
+  EXPECT_TRUE(In(leader.Take().send_now, kSnapshot, 2).empty());
+}
+
 TEST(RaftCatchUpTest, PendingLoadDoesNotDelayAMemberThatHasCaughtUp) {
   RaftMember leader = EvictedLeader();
   AskFromTheStart(leader);

@@ -80,6 +80,20 @@ TEST_F(FetcherTest, OnlyTheAnswerOfAReplicaProvesThatItLacksAnEntry) {
   EXPECT_EQ(fetcher.LackedBy({NodeId(2)}), Set({{10, 10}}));
 }
 
+TEST_F(FetcherTest, AReportOfDamageEndsWhenAnotherSourceSendsTheEntry) {
+  Fetcher fetcher = Make(config_, Set({{60, 60}}));
+  Poll(fetcher);
+  FetchAnswer refusal;
+  refusal.number = sent_.front().request.number;
+  refusal.last_considered = raft::Index(60);
+  refusal.has_damaged = true;
+  fetcher.OnAnswer(now_, std::exchange(sent_, {}).front().to, refusal);
+  EXPECT_TRUE(fetcher.GetReports().has_damaged);
+  Poll(fetcher);
+  Answer(fetcher, {Entry(60)});
+  EXPECT_FALSE(fetcher.GetReports().has_damaged);
+}
+
 TEST_F(FetcherTest, EndsWhenAllEntriesAreStored) {
   Fetcher fetcher = Make(config_, Set({{10, 11}}));
   EXPECT_EQ(Poll(fetcher), 1u);
