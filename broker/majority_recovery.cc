@@ -26,14 +26,21 @@ constexpr absl::Duration kForgetTimeout = absl::Seconds(20);
 
 StrandedMember StrandedMemberOf(const Group& group, const std::vector<NodeId>& remaining) {
   const Group::LogSummary log = group.SummariseLog();
+  const bool is_stranded = IsStranded(group, remaining);
+  // Its repair waits for a lost member. That can only be removed when another member has caught up,
+  // which may need the damaged entry.
+  const bool awaits_lost = !is_stranded && !group.View().whole && group.group() != kCatalogGroup &&
+                           std::ranges::any_of(group.Members(), [&remaining](NodeId node) {
+                             return std::ranges::count(remaining, node) == 0;
+                           });
   StrandedMember member{.group = group.group(),
                         .applied_max = log.applied_max,
                         .given_up = log.given_up,
                         .last = log.last,
-                        .is_whole = group.IsRunning() && group.IsComplete(),
+                        .is_whole = group.IsRunning() && group.IsComplete() && !awaits_lost,
                         .has_failed = !group.View().fault.empty(),
-                        .is_stranded = IsStranded(group, remaining),
-                        .leads = group.leads(),
+                        .is_stranded = is_stranded,
+                        .leads = group.leads() && !awaits_lost,
                         .is_empty = group.Members().empty()};
   const raft::Core* const core = group.core();
   if (core == nullptr) return member;

@@ -393,6 +393,43 @@ class DamagedSurvivor(WithRecovery):
         self.lead(self.b)
         self.assertEqual(self.take(self.b, 49), list(range(11, 60)))
 
+    def test_a_running_replica_does_not_wait_for_a_node_that_is_lost_for_good(self):
+        self.use_settings({"warren.storage.memory": "1MiB"})
+        self.order(range(3))
+        self.c.stop()
+        self.order(range(3, 120), size=90_000)
+        self.damage(self.b, b"order 005")
+        self.a.kill()
+        self.start(self.c)
+        self.c.await_log("group.catching_up")
+        await_that(lambda: self.b.attempt("recover_majority", self.a.name, "--for-good").returncode == 0, "the recovery ends")
+        await_that(lambda: messages(self.b).get("q"), "the queue is back")
+        self.assertEqual(self.take(self.b, 119), [number for number in range(120) if number != 5])
+
+    def lose_the_leader_while_a_follower_lags(self):
+        """Only b has a copy of the fifth order, which c needs, and it is damaged."""
+        self.use_settings({"warren.storage.memory": "1MiB"})
+        self.order(range(3))
+        self.c.stop()
+        self.order(range(3, 30), size=90_000)
+        self.damage(self.b, b"order 005")
+        self.a.kill()
+        self.start(self.c)
+        self.b.await_log("group.damaged")
+
+    def test_the_recovery_ends_the_repair_of_a_new_leader_and_names_the_loss(self):
+        self.lose_the_leader_while_a_follower_lags()
+        await_that(lambda: self.says(self.b, "recover_majority", self.a.name)[0] == 0, "a is down")
+        self.assertIn("has lost 1 entries", self.b.ctl("recover_majority", self.a.name, "--for-good"))
+        await_that(lambda: messages(self.b).get("q"), "the queue is back")
+        self.assertEqual(self.take(self.b, 29), [number for number in range(30) if number != 5])
+
+    def test_a_repair_does_not_wait_for_a_forgotten_node(self):
+        self.lose_the_leader_while_a_follower_lags()
+        await_that(lambda: self.b.attempt("forget_cluster_node", self.a.name).returncode == 0, "a is forgotten")
+        await_that(lambda: messages(self.b).get("q"), "the queue is back")
+        self.assertEqual(self.take(self.b, 29), [number for number in range(30) if number != 5])
+
     def test_a_replica_that_restarts_does_not_wait_for_a_consumer_to_find_the_damage(self):
         self.use_settings({"warren.storage.memory": "1MiB"})
         self.order(range(200), size=90_000)

@@ -27,6 +27,16 @@ raft::ConfigChange RemovalOf(const std::vector<NodeId>& nodes) {
   return change;
 }
 
+// A leader cannot remove a forgotten node while the other members need an entry that it repairs.
+void EndFetchesFromForgotten(const replication::Shard& shard, Group& group) {
+  raft::NodeSet remaining = group.Members();
+  for (const NodeId node : group.Members()) {
+    if (shard.IsRemoved(node)) remaining.Erase(node);
+  }
+  if (remaining.size() < group.Members().size() && group.IsComplete() && !group.View().whole)
+    group.FetchOnlyFrom(remaining, raft::Index());
+}
+
 }  // namespace
 
 // The group of a queue that is no longer mirrored may still have its former members.
@@ -108,6 +118,7 @@ bool ReplicaReconciler::LookAt(GroupId id) {
   if (group == nullptr) return false;
   const auto queue = FindReplicatedQueue(id);
   if (queue == nullptr) return false;
+  EndFetchesFromForgotten(*shard_, *group);
   if (!group->leads()) {
     if (IsAmong(queue->members, shard_->self())) return false;
     shard_->LeaveGroup(id, queue->members);

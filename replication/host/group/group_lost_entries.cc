@@ -62,6 +62,8 @@ void Group::MaybeSkipLostEntries() {
   needed.IntersectWith(found->live);
   lost.Subtract(needed);
   repair_.fetcher()->OnStored(lost);
+  if (is_running_queue && repair_.fetcher()->applied_by_others())
+    repair_.given_up() += needed.size();
   ReplaceLostEntries(needed, found->terms);
 }
 

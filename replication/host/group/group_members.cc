@@ -124,6 +124,19 @@ raft::StepResult Group::GoOnAlone() {
 }
 
 void Group::FetchOnlyFrom(const raft::NodeSet& nodes, raft::Index applied) {
+  // Another member may wait for an entry that is damaged here, and no leader will give it up.
+  if (repair_.fetcher() == nullptr && IsComplete() && protocol() >= kProtocolDamageCounts &&
+      CanSalvage()) {
+    auto found = ports_->log().Describe(id_);
+    if (!found.ok()) return;
+    base::IntervalSet damaged;
+    for (const base::IntervalSet::Run& run : found->missing.Runs()) {
+      for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
+        if (at > applied_.index() || machine_->IsLive(at)) damaged.Insert(at.value());
+      }
+    }
+    if (!damaged.empty()) StartFetching(std::move(damaged));
+  }
   if (repair_.fetcher() == nullptr) return;
   repair_.fetcher()->RelyOnlyOn(nodes, applied);
   ports_->Touch(id_);
