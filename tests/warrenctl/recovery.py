@@ -430,6 +430,21 @@ class DamagedSurvivor(WithRecovery):
         await_that(lambda: messages(self.b).get("q"), "the queue is back")
         self.assertEqual(self.take(self.b, 29), [number for number in range(30) if number != 5])
 
+    def test_a_replica_keeps_the_only_copy_of_a_message_that_follows_its_own_damage(self):
+        self.use_settings({"warren.storage.memory": "1MiB"} | self.EARLY_SNAPSHOTS)
+        self.order(range(20))
+        self.take(self.a, 5)
+        await_that(lambda: self.all_store(b"order 019"), "all have it")
+        self.c.stop()
+        self.order(range(20, 50), size=90_000)
+        for node in (self.a, self.b):
+            self.damage(node, b"order 012")
+        self.order(range(50, 320), size=90_000)
+        self.damage(self.c, b"order 003")
+        self.start(self.c)
+        self.nodes.await_votes()
+        self.assertEqual(self.take(self.a, 15), list(range(5, 20)))
+
     def test_a_replica_that_restarts_does_not_wait_for_a_consumer_to_find_the_damage(self):
         self.use_settings({"warren.storage.memory": "1MiB"})
         self.order(range(200), size=90_000)

@@ -193,14 +193,25 @@ bool Group::WantsDetails() const {
 absl::Status Group::AdoptSnapshot(const raft::SnapshotRef& snapshot) {
   WARREN_ASSIGN_OR_RETURN(log::RecoveredGroup found, ports_->log().Describe(id_));
   const raft::EntryId last = snapshot->last.id;
-  if (last.index <= found.base.id.index || found.terms.TermAt(last.index) != last.term)
-    return absl::OkStatus();
+  const bool is_in_log = found.terms.TermAt(last.index) == last.term;
+  const bool is_later =
+      std::pair(last.term, last.index) > std::pair(found.last.term, found.last.index);
+  if (last.index < found.base.id.index || (!is_in_log && !is_later)) return absl::OkStatus();
   Log().Info("group.installed", {{"index", last.index.value()}, {"live", snapshot->live.size()}});
   StopFetching();
   PendingWrite pending;
   pending.write.group = id_;
-  pending.write.snapshot = snapshot;
-  if (!writes_.IsStuck()) writes_.Push(std::move(pending));  // Otherwise it is offered again.
+  if (is_in_log) {
+    pending.write.snapshot = snapshot;
+  } else {
+    pending.write.install = snapshot;  // It keeps the live entries of this log.
+    raft::HardState& state = pending.write.hard_state.emplace(found.hard_state);
+    if (state.term < last.term) state.vote = NodeId();
+    state.term = std::max(state.term, last.term);
+    state.commit = last.index;
+  }
+  // It is offered again until a fetch begins after it, also if the log has accepted it late.
+  if (!writes_.IsStuck() && last.index > found.base.id.index) writes_.Push(std::move(pending));
   WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
   WARREN_ASSIGN_OR_RETURN(found, ports_->log().Describe(id_));
   WARREN_ASSIGN_OR_RETURN(base::IntervalSet needed, StillNeeded(found));
