@@ -4,9 +4,11 @@
 #include <type_traits>
 #include <variant>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cluster/access/fingerprint.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/parameters/component.h"
@@ -62,8 +64,17 @@ void MarkMovedCountsIncomplete(cluster::Step& step) {
   put->parameter.value_json = boost::json::serialize(record);
 }
 
-// A stream of Warren may have a later position than the restored destination.
-void RewindLinkPosition(cluster::Step& step) {
+bool IsPositionIn(const std::string& vhost, const cluster::GlobalParameter& parameter) {
+  if (!parameter.name.starts_with(cluster::kLinkPositionParameterPrefix)) return false;
+  const boost::json::value record = cluster::ParseStoredJson(parameter.value_json);
+  const boost::json::value* const hash =
+      record.is_object() ? record.get_object().if_contains("vhost") : nullptr;
+  return hash != nullptr && *hash == boost::json::value(cluster::Fingerprint(vhost));
+}
+
+// A stream of Warren may have a later position than the restored destination. The copy is for a
+// link that runs already; see links::StoredPositions.
+void RewindLinkPosition(const cluster::State& backup, cluster::Step& step, cluster::Batch* copies) {
   auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
   if (put == nullptr || !put->parameter.name.starts_with(cluster::kLinkPositionParameterPrefix))
     return;
@@ -71,6 +82,13 @@ void RewindLinkPosition(cluster::Step& step) {
   if (!record.is_object()) return;
   record.get_object()["is_rewound"] = true;
   put->parameter.value_json = boost::json::serialize(record);
+  cluster::PutGlobalParameter copy = *put;
+  std::string& name = copy.parameter.name;
+  if (!record.get_object().contains("since") ||
+      absl::StrContains(name, cluster::kRestoredPositionMark))
+    return;
+  name.insert(name.rfind('_') + 1, cluster::kRestoredPositionMark);
+  if (!backup.global_parameters().contains(name)) copies->steps.emplace_back(std::move(copy));
 }
 
 }  // namespace
@@ -98,6 +116,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     // The node only advises this parameter.
     const auto* const global = std::get_if<cluster::PutGlobalParameter>(&step);
     if (global != nullptr && global->parameter.name == cluster::kLinkIdParameter) is_wanted = true;
+    if (global != nullptr && !is_wanted) is_wanted = IsPositionIn(*choice.vhost, global->parameter);
     if (choice.is_of_queues_only) {
       const bool is_of_vhost = std::holds_alternative<cluster::PutVhost>(step) ||
                                std::holds_alternative<cluster::SetVhostLimits>(step);
@@ -110,7 +129,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     }
     WARREN_RETURN_IF_ERROR(PauseLink(step));
     MarkMovedCountsIncomplete(step);
-    RewindLinkPosition(step);
+    RewindLinkPosition(backup, step, &batch);
     batch.steps.push_back(std::move(step));
   }
   for (const std::string& name : vhosts) {  // It may have been deleted after the cut.

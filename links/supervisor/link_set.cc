@@ -120,9 +120,13 @@ void LinkSet::Update(const Lease& lease) {
     StartMissing();
   }
   UpdateCleanups();
-  for (const auto& [id, runner] : runners_)
-    positions_.Note(runner->spec(), runner->stream_position().state(),
-                    StoredPositions::Moment::kRunning);
+  std::vector<LinkId> superseded;
+  for (const auto& [id, runner] : runners_) {
+    const StreamPosition::State state = runner->stream_position().state();
+    positions_.Note(runner->spec(), state, StoredPositions::Moment::kRunning);
+    if (positions_.IsSuperseded(runner->spec(), state)) superseded.push_back(id);
+  }
+  for (const LinkId& id : superseded) Stop(runners_.extract(id).mapped());
   WritePositions();
 }
 

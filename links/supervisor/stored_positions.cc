@@ -33,6 +33,10 @@ std::string PrefixOfPosition(const LinkId& id) {
 
 std::string WithoutNode(const std::string& name) { return name.substr(0, name.rfind('_') + 1); }
 
+std::string PrefixOfRestored(const std::string& name) {
+  return WithoutNode(name) + cluster::kRestoredPositionMark;
+}
+
 std::optional<uint64_t> UnsignedOf(const boost::json::value* value) {
   if (value != nullptr && value->is_uint64()) return value->get_uint64();
   if (value == nullptr || !value->is_int64() || value->get_int64() < 0) return std::nullopt;
@@ -58,6 +62,7 @@ StoredPositions::Catalog StoredPositions::Catalog::Of(const broker::Topology& to
     if (const cluster::GlobalParameter* const found = topology.FindGlobalParameter(name))
       catalog.history = broker::StableHash(found->value_json, catalog.history) & ~kAfterSwitchover;
   }
+  catalog.link_id = broker::StableHash(broker::ClusterIdOfLinks(topology));
   const cluster::GlobalParameter* const last =
       topology.FindGlobalParameter(broker::kHistoryParameter);
   if (last != nullptr && last->value_json.ends_with(" switchover\""))
@@ -90,6 +95,8 @@ std::string StoredPositions::Encode(const Record& record) {
       {"life", record.life},
       {"revision", record.revision},
       {"history", record.history},
+      {"link_id", record.link_id},
+      {"vhost", record.vhost},
       {"login", record.login},
       {"servers", boost::json::array(record.servers.begin(), record.servers.end())},
       {"stream", state.stream}};
@@ -122,6 +129,8 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
   Record record{.life = hash("life"),
                 .revision = static_cast<uint64_t>(number("revision").value_or(0)),
                 .history = hash("history"),
+                .link_id = hash("link_id"),
+                .vhost = hash("vhost"),
                 .login = hash("login"),
                 .state = {.stream = hash("stream"),
                           .depends_on_time = fields.contains("depends_on_time"),
@@ -148,6 +157,44 @@ const StoredPositions::Record* StoredPositions::FindLatest(const std::string& na
   return found == written_.end() || HasEnded(name, found->second) ? nullptr : &found->second;
 }
 
+// Of the positions of a static shovel on several nodes, the latest one skips nothing.
+const StoredPositions::Record* StoredPositions::FindSuperseding(
+    const std::string& name, const StreamPosition::State& own) const {
+  const auto offset = [](const StreamPosition::State& of) {
+    return of.known ? of.known->offset : -1;
+  };
+  const std::string prefix = PrefixOfRestored(name);
+  const Record* latest = nullptr;
+  for (auto each = written_.lower_bound(prefix);
+       each != written_.end() && each->first.starts_with(prefix); ++each) {
+    const Record& record = each->second;
+    if (record.state.stream == own.stream && record.history != history_ &&
+        !HasEnded(each->first, record) &&
+        (latest == nullptr || offset(record.state) > offset(latest->state)))
+      latest = &record;
+  }
+  const bool is_earlier = latest != nullptr && latest->state.since &&
+                          *latest->state.since < own.since.value_or(INT64_MAX) &&
+                          (!own.known || offset(latest->state) <= offset(own));
+  return is_earlier ? latest : nullptr;
+}
+
+bool StoredPositions::IsSuperseded(const LinkSpec& spec, const StreamPosition::State& state) const {
+  return state.depends_on_time && FindSuperseding(NameOf(spec), state) != nullptr;
+}
+
+// They are needed until the catalog shows a position that they do not supersede.
+void StoredPositions::DeleteRestored(const std::string& name, const StreamPosition::State& state) {
+  const std::string prefix = PrefixOfRestored(name);
+  auto each = written_.lower_bound(prefix);
+  const auto own = written_.find(name);
+  if (each == written_.end() || !each->first.starts_with(prefix) || own == written_.end() ||
+      own->second.state.since != state.since || FindSuperseding(name, state) != nullptr)
+    return;
+  for (; each != written_.end() && each->first.starts_with(prefix); ++each)
+    deleted_[each->first] = each->second.life;
+}
+
 // A restore may add a position before its link. So a position without a link is deleted only when
 // this node starts, or sees the deletion of the link.
 void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSpec>& specs) {
@@ -163,6 +210,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
   note_deletions(written_);
   note_deletions(unwritten_);
   history_ = catalog.history;
+  link_id_ = catalog.link_id;
   written_.clear();
   for (const auto& [name, json] : catalog.parameters) {
     if (std::optional<Record> record = Decode(json)) written_.emplace(name, *std::move(record));
@@ -187,7 +235,9 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
 
 bool StoredPositions::IsDeleted(const std::string& name,
                                 const std::map<std::string, uint64_t>& births) const {
-  if (!name.ends_with("_0") && !name.ends_with(absl::StrCat("_", self_.value()))) return false;
+  const bool is_restored = births_ && name.starts_with(PrefixOfRestored(name));
+  if (!is_restored && !name.ends_with("_0") && !name.ends_with(absl::StrCat("_", self_.value())))
+    return false;
   const auto link = births.find(WithoutNode(name));
   if (!births_) return link == births.end();
   const auto before = births_->find(WithoutNode(name));
@@ -203,17 +253,21 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   const Record* record = FindLatest(NameOf(spec));
   // A node that replaces another one, or that of a promoted standby, must not begin at the end.
   const std::string prefix = PrefixOfPosition(spec.id);
-  for (auto other = written_.lower_bound(prefix);
-       record == nullptr && spec.is_node_local && other != written_.end() &&
-       other->first.starts_with(prefix);
-       ++other) {
-    if (other->second.state.depends_on_time) record = &other->second;
+  const bool inherits = record == nullptr && spec.is_node_local;
+  for (auto each = written_.lower_bound(prefix);
+       inherits && each != written_.end() && each->first.starts_with(prefix); ++each) {
+    const Record& other = each->second;
+    if (other.state.depends_on_time &&
+        (record == nullptr || (record->history != history_ && other.history == history_)))
+      record = &other;
   }
   if (record == nullptr) return {};
+  if (const Record* const restored = FindSuperseding(prefix, record->state)) record = restored;
   StreamPosition position(record->state);
   // A switchover loses nothing, and this node may not have run its static shovel for months.
   const bool may_be_outdated = spec.is_node_local && (history_ & kAfterSwitchover) != 0;
-  if (record->history != history_ && !may_be_outdated) position.OnRewound();
+  if ((record->history != history_ || record->link_id != link_id_) && !may_be_outdated)
+    position.OnRewound();
   const Record now = RecordFor(spec.source);
   if (now.login != record->login) {
     position.OnOtherLogin(std::ranges::any_of(
@@ -226,8 +280,9 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
                            Moment moment) {
   if (state.stream == 0 || !births_) return;
   const std::string name = NameOf(spec);
-  if (moment == Moment::kRunning) running_.insert(name);
-  if (moment == Moment::kStopped && running_.erase(name) == 0) return;
+  if (moment == Moment::kStopped && !running_.contains(name)) return;
+  const uint64_t link_id = running_.try_emplace(name, link_id_).first->second;
+  if (moment == Moment::kStopped) running_.erase(name);
   const auto link = births_->find(WithoutNode(name));
   if (link == births_->end() || link->second > spec.birth) return;
   const Record* const latest = FindLatest(name);
@@ -236,6 +291,8 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
     record.state = state;
     record.life = latest == nullptr ? rng_.Next() : latest->life;
     record.history = history_;
+    record.link_id = link_id;
+    record.vhost = cluster::Fingerprint(spec.id.vhost);
     const auto written = written_.find(name);
     const Record* const earlier =
         latest == nullptr && written != written_.end() ? &written->second : latest;
@@ -245,10 +302,11 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
     unwritten_[name] = std::move(record);
   }
   is_urgent_ = is_urgent_ || (moment == Moment::kStopped && unwritten_.contains(name));
+  if (moment == Moment::kRunning) DeleteRestored(name, state);
 }
 
 void StoredPositions::OnLeaseLost() {
-  std::erase_if(running_, [](const std::string& name) { return name.ends_with("_0"); });
+  std::erase_if(running_, [](const auto& each) { return each.first.ends_with("_0"); });
   std::erase_if(unwritten_, [](const auto& each) { return each.first.ends_with("_0"); });
 }
 

@@ -22,6 +22,9 @@ namespace warren::links {
 // repeats messages, so progress is written every few seconds. Other changes are written at once. A
 // write is repeated until the catalog shows it, or a later one of another node.
 //
+// A link may have begun at the end of its stream before a restore adds its earlier position. That
+// has a name of its own, so the link cannot overwrite it. The link continues there, and deletes it.
+//
 // Threads: the links' thread.
 class StoredPositions {
  public:
@@ -29,6 +32,7 @@ class StoredPositions {
     static Catalog Of(const broker::Topology& topology);
     std::map<std::string, std::string> parameters{};  // JSON by name.
     uint64_t history = 0;  // Changes when the cluster may have lost its latest messages.
+    uint64_t link_id = 0;  // A hash of the id under which streams of Warren store positions.
   };
 
   StoredPositions(replication::NodeId self, uint64_t seed)
@@ -42,6 +46,8 @@ class StoredPositions {
   void Note(const LinkSpec& spec, const StreamPosition::State& state, Moment moment);
   // Another node may run the links now, so the positions on this one may be obsolete.
   void OnLeaseLost();
+  // Returns whether the link must start again, because a restore has added an earlier position.
+  bool IsSuperseded(const LinkSpec& spec, const StreamPosition::State& state) const;
   // Returns whether the link would skip messages if this node failed now.
   bool LacksStart(const LinkSpec& spec, const StreamPosition::State& state) const;
 
@@ -54,6 +60,8 @@ class StoredPositions {
     uint64_t life = 0;  // Random. Differs if the link was deleted and defined again.
     uint64_t revision = 0;
     uint64_t history = 0;
+    uint64_t link_id = 0;
+    uint64_t vhost = 0;            // A hash, by which a restore selects records.
     uint64_t login = 0;            // A hash of the user and of the URIs of the source.
     std::set<uint64_t> servers{};  // Hashes of host, port and virtual host.
     StreamPosition::State state{};
@@ -66,16 +74,20 @@ class StoredPositions {
   bool IsDeleted(const std::string& name, const std::map<std::string, uint64_t>& births) const;
   bool HasEnded(const std::string& name, const Record& record) const;
   const Record* FindLatest(const std::string& name) const;
+  const Record* FindSuperseding(const std::string& name, const StreamPosition::State& own) const;
+  void DeleteRestored(const std::string& name, const StreamPosition::State& state);
 
   const replication::NodeId self_;
   // LinkSpec::birth, by the names of positions without their nodes. Unset at first.
   std::optional<std::map<std::string, uint64_t>> births_;
   uint64_t history_ = 0;
+  uint64_t link_id_ = 0;
   std::map<std::string, Record> written_;
   std::map<std::string, Record> unwritten_;
   // Record::life by name. A node that learns of a deletion late must not end the next life.
   std::map<std::string, uint64_t> deleted_;
-  std::set<std::string> running_;  // Noted since the latest loss of the lease, and not stopped.
+  // Noted since the latest loss of the lease, and not stopped; with the link id of their start.
+  std::map<std::string, uint64_t> running_;
   base::Rng rng_;
   bool is_urgent_ = false;
   base::MonotonicTime next_write_;

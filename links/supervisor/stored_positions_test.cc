@@ -67,6 +67,48 @@ TEST_F(StoredPositionsTest, TheStartAndTheStopAreWrittenAtOnceAndProgressLater) 
   EXPECT_TRUE(a_.IsIdle());
 }
 
+TEST_F(StoredPositionsTest, ARestoredPositionSupersedesOnlyALaterStartInAnotherCluster) {
+  a_.Note(spec_, At(3), Moment::kRunning);
+  Write(a_);
+  auto [name, json] = std::pair<std::string, std::string>(*catalog_.parameters.begin());
+  name.insert(name.size() - 1, "restored");
+  const auto later = [](int64_t offset) {
+    StreamPosition::State state = At(offset);
+    state.since = 2000;
+    return state;
+  };
+  catalog_.parameters[name] = json;
+  Publish();
+  EXPECT_FALSE(a_.IsSuperseded(spec_, later(9)));  // The operator has defined it again.
+  catalog_.history = 5;
+  Publish();
+  EXPECT_FALSE(a_.IsSuperseded(spec_, later(2)));
+  EXPECT_TRUE(a_.IsSuperseded(spec_, later(9)));
+  a_.Note(spec_, later(9), Moment::kRunning);
+  Write(a_);
+  const StreamPosition::State rewound = b_.Load(spec_).state();
+  EXPECT_EQ(rewound.known, At(3).known);
+  EXPECT_FALSE(b_.IsSuperseded(spec_, rewound));
+  b_.Note(spec_, rewound, Moment::kRunning);
+  Write(b_);
+  EXPECT_TRUE(catalog_.parameters.contains(name));
+  b_.Note(spec_, rewound, Moment::kRunning);
+  now_ = now_ + absl::Seconds(5);
+  Write(b_);
+  EXPECT_FALSE(catalog_.parameters.contains(name));
+}
+
+TEST_F(StoredPositionsTest, ALinkUsesItsOwnPositionAfterAChangeOfTheLinkId) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  catalog_.link_id = 7;
+  Publish();
+  a_.Note(spec_, At(2), Moment::kStopped);
+  Write(a_);
+  EXPECT_TRUE(b_.Load(spec_).state().is_rewound);
+  b_.Note(spec_, At(3), Moment::kRunning);
+  EXPECT_EQ(b_.Load(spec_).state(), At(3));
+}
+
 TEST_F(StoredPositionsTest, ALostWriteIsRepeatedUnlessAnotherNodeHasWritten) {
   a_.Note(spec_, At(1), Moment::kRunning);
   EXPECT_EQ(a_.TakeWrites(now_).size(), 1U);

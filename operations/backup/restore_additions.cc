@@ -348,11 +348,10 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
       absl::StrCat("links of the backup that read a stream or an exchange have their backlog under "
                    "the cluster id ",
                    *id,
-                   has_own_links ? ". This cluster has links of its own, so they start anew; see "
-                                   "docs/shovel.md before you resume them"
-                                 : command(cluster::kLinkIdParameter, *id) +
-                                       ". Static shovels that the old cluster lacked then start "
-                                       "anew in their streams"));
+                   has_own_links ? ". This cluster has links of its own, so keep its id. Links "
+                                   "from streams continue at their "
+                                   "restored positions; for the others see docs/shovel.md"
+                                 : command(cluster::kLinkIdParameter, *id)));
   return advice;
 }
 

@@ -108,6 +108,35 @@ class SuccessorTest(ShovelTest):
         new.ctl(*shlex.split(advice[1]))
         self.check_that_it_continues(new)
 
+    def test_the_restore_of_a_vhost_has_the_positions_of_its_links(self):
+        self.test_a_restore_rewinds_a_shovel_that_has_begun_at_the_end("--vhost", "/")
+
+    def test_a_restore_rewinds_a_shovel_that_has_begun_at_the_end(self, *options):
+        far = one_node(self.enterContext, "far")
+        self.queue(far.default_client, "stream", queue_type="stream")
+        self.queue(far.default_client, "out")
+
+        def run_in(name):
+            self.home = one_node(self.enterContext, name)
+            self.shovel(far.uri, far.uri, src_queue="stream", src_consumer_args={"x-stream-offset": "next"})
+            self.await_status(state="running")
+            self.publish(far, "stream", [LAST])
+            self.assertEqual(self.bodies(far, "out"), [])
+
+        def positions():
+            return [row["name"] for row in self.home.rows("list_global_parameters") if "link_position" in row["name"]]
+
+        run_in("old")
+        backup = self.home.folder / "backup"
+        await_that(lambda: "offset" in self.home.ctl("list_global_parameters"), "the position is stored")
+        self.home.ctl("backup", backup)
+        self.home.kill()
+        self.publish(far, "stream", [b"backlog"])
+        run_in("new")
+        self.home.ctl("restore", backup, *options)
+        self.assertEqual(self.get(far.default_client, "out").body, b"backlog")
+        await_that(lambda: len(positions()) == 1, positions)
+
 
 def _static(**keys):
     keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",

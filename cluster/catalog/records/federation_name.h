@@ -19,5 +19,7 @@ inline constexpr char kStaticShovelsPausedParameter[] = "internal_static_shovels
 inline constexpr char kFormerNamesParameter[] = "internal_federation_former_names";
 // See links::StoredPositions. A standby and a restore get these global parameters.
 inline constexpr char kLinkPositionParameterPrefix[] = "internal_link_position_";
+// Precedes the last part of the name, in the copy of a position that a restore adds.
+inline constexpr char kRestoredPositionMark[] = "restored";
 
 }  // namespace warren::cluster
