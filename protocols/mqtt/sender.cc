@@ -23,10 +23,12 @@ std::string ReceivedName(uint16_t id) {
   return name;
 }
 
-std::string ReceivedValue(uint64_t mark, bool is_complete) {
+enum class Progress : uint8_t { kReceived = 0, kComplete = 1, kSent = 2 };
+
+std::string ReceivedValue(uint64_t mark, Progress progress) {
   std::string value;
   base::PutFixed64(&value, mark);
-  base::PutFixed8(&value, is_complete ? 1 : 0);
+  base::PutFixed8(&value, static_cast<uint8_t>(progress));
   return value;
 }
 
@@ -44,8 +46,14 @@ void Sender::Resume(const Part& part) {
   if (!part.name.starts_with(kReceivedPart) || id == 0) return;
   base::Reader value(part.value);
   const uint64_t mark = value.Fixed64().value_or(0);
+  const auto progress = static_cast<Progress>(value.Fixed8().value_or(0));
+  if (progress == Progress::kSent) {
+    unanswered_[id] = mark;
+    return;
+  }
   if (id <= kIdsOfOwnQueue) received_[id] = mark;
-  if (value.Fixed8() != 1) in_flight_[id] = {.awaits = InFlight::Awaits::kPubcomp, .mark = mark};
+  if (progress != Progress::kComplete)
+    in_flight_[id] = {.awaits = InFlight::Awaits::kPubcomp, .mark = mark};
 }
 
 void Sender::Start() {
@@ -61,7 +69,7 @@ void Sender::Hold(bool holds) {
 
 // The other queues are limited by the prefetch count.
 bool Sender::TakesMessages() const {
-  return unacknowledged_.empty() && session_.connection().TakesMessages();
+  return unacknowledged_.empty() && unwritten_.empty() && session_.connection().TakesMessages();
 }
 
 void Sender::Deliver(const Deliveries& deliveries) {
@@ -84,7 +92,9 @@ void Sender::Flush() {
   if (is_held_ || is_reading_ || !SendFrom(&retained_)) return;
   SendFrom(&acknowledged_);
   SendFrom(&unacknowledged_);
-  if (!scans_.empty() && !is_stopped_ && session_.connection().TakesMessages()) ReadRetained();
+  if (!scans_.empty() && !is_stopped_ && unwritten_.empty() &&
+      session_.connection().TakesMessages())
+    ReadRetained();
 }
 
 // Returns whether it has sent all.
@@ -112,7 +122,8 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
     return false;
   }
   auto id = static_cast<uint16_t>(outgoing.key == 0 ? 0 : (outgoing.key - 1) % kIdsOfOwnQueue + 1);
-  if (id != 0 && !received_.empty() && WasReceived(outgoing, id)) return true;
+  if (id != 0 && !received_.empty() && WasReceived(outgoing, *message, id)) return true;
+  const bool was_begun = id != 0 && !unanswered_.empty() && WasBegun(outgoing, *message, id);
   const Received received = Received::From(*message);
   Outgoing chosen = outgoing;
   if (!chosen.selection)
@@ -130,8 +141,7 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
     return true;
   }
   uint8_t& qos = chosen.selection->qos;
-  // An earlier connection may have begun to send it with QoS 2.
-  if (!chosen.selection->is_explained && outgoing.is_redelivered) qos = received.qos;
+  if (was_begun) qos = 2;  // Its subscription may have changed since.
   qos = outgoing.queue != nullptr && outgoing.tag == 0 ? 0 : std::min(qos, received.qos);
   if (qos > 0) {
     if (in_flight_.size() >= session_.connection().terms().window || in_flight_.contains(id))
@@ -149,20 +159,55 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
       .tag = outgoing.tag,
       .mark = is_marked ? MarkOf(outgoing.key, outgoing.content) : 0,
       .group = outgoing.queue == nullptr ? cluster::GroupId() : outgoing.queue->group};
+  if (!is_marked) return true;
+  unanswered_.erase(id);
   // No queue repeats a retained message. After a reconnection, PUBREL frees its id in the client.
-  if (is_marked && outgoing.tag == 0)
-    session_.SetPart(ReceivedName(id), ReceivedValue(0, false), nullptr);
+  const Progress progress = outgoing.tag == 0 ? Progress::kReceived : Progress::kSent;
+  session_.SetPart(ReceivedName(id), ReceivedValue(in_flight_[id].mark, progress),
+                   [this](const auto&) { OnIdStored(); });
   return true;
 }
 
-// A queue repeats its messages before it delivers new ones. So the first new one ends the marks.
-bool Sender::WasReceived(const Outgoing& outgoing, uint16_t id) {
+void Sender::OnIdStored() {
+  do {
+    session_.connection().Send(unwritten_.front().packet, unwritten_.front().payload);
+    unwritten_.pop_front();
+  } while (!unwritten_.empty() && !unwritten_.front().awaits_store);
+}
+
+// Returns whether the queue would have delivered all returned messages with QoS 2 before this one.
+// Those come from MQTT, and so have no priority.
+bool Sender::FollowsRepetitions(const Outgoing& outgoing, const Message& message) {
+  const auto properties = amqp::PropertiesView::Parse(message.properties());
+  return !outgoing.is_redelivered && properties.ok() && !properties->priority() &&
+         outgoing.queue->config.delayed_retry == queue::DelayedRetry::kDisabled;
+}
+
+// Returns whether an earlier connection has begun to send this message with QoS 2. Other such
+// messages may have expired, or have been purged. The client would keep their ids, and take the
+// next message with such an id for a repetition. So this releases them.
+bool Sender::WasBegun(const Outgoing& outgoing, const Message& message, uint16_t id) {
+  const auto same = unanswered_.find(id);
+  if (same != unanswered_.end() && same->second == MarkOf(outgoing.key, outgoing.content))
+    return true;
+  const bool releases_all = FollowsRepetitions(outgoing, message);
+  std::erase_if(unanswered_, [&](const auto& each) {
+    const auto& [abandoned, mark] = each;
+    if ((!releases_all && abandoned != id) || in_flight_.contains(abandoned)) return false;
+    in_flight_[abandoned] = {.awaits = InFlight::Awaits::kPubcomp, .mark = mark};
+    session_.connection().SendAcknowledgement(Type::kPubrel, abandoned);
+    return true;
+  });
+  return false;
+}
+
+bool Sender::WasReceived(const Outgoing& outgoing, const Message& message, uint16_t id) {
   const auto found = received_.find(id);
   if (found != received_.end() && found->second == MarkOf(outgoing.key, outgoing.content)) {
     Settle(outgoing.tag, queue::Verdict::kSettle);
     return true;
   }
-  if (outgoing.is_redelivered) return false;
+  if (!FollowsRepetitions(outgoing, message)) return false;
   WhenSettled(outgoing.queue->group, [this, ended = std::exchange(received_, {})] {
     for (const auto& [each, mark] : ended) {
       if (!in_flight_.contains(each)) session_.SetPart(ReceivedName(each), std::nullopt, nullptr);
@@ -198,7 +243,12 @@ bool Sender::Write(const Outgoing& outgoing, const Message& message, const std::
   packet.WithProperties(terms.version, properties);
   if (packet.SizeWith(message.body().size()) <= terms.packet_bytes_max) {
     if (gets_alias) aliases_.emplace(topic, alias);
-    connection.Send(packet, message.body());
+    const bool awaits_store = selection.qos == 2 && session_.is_stored();
+    if (awaits_store || !unwritten_.empty()) {
+      unwritten_.push_back({std::move(packet), message.body(), awaits_store});
+    } else {
+      connection.Send(packet, message.body());
+    }
     return true;
   }
   constexpr char kWhy[] = "a message exceeds the client's Maximum Packet Size";
@@ -236,6 +286,8 @@ void Sender::OnAcknowledgement(Type type, const Acknowledgement& packet) {
                                                   : Awaits::kPubcomp;
   if (found == in_flight_.end() || found->second.awaits != expected) {
     const bool is_unknown = found == in_flight_.end();
+    // Its message comes again, and would pass as a new one after PUBREL.
+    if (is_unknown && unanswered_.contains(packet.id)) return;
     if (type == Type::kPubrec && !IsFailure(packet.reason) &&
         (is_unknown || found->second.awaits == Awaits::kPubcomp))
       session_.connection().SendAcknowledgement(
@@ -251,9 +303,10 @@ void Sender::OnAcknowledgement(Type type, const Acknowledgement& packet) {
            IsFailure(packet.reason) ? queue::Verdict::kDeadLetter : queue::Verdict::kSettle);
   if (type == Type::kPuback || !session_.is_stored()) return;
   const bool may_return = received_.contains(packet.id);
-  session_.SetPart(ReceivedName(packet.id),
-                   may_return ? std::optional(ReceivedValue(flight.mark, true)) : std::nullopt,
-                   nullptr);
+  session_.SetPart(
+      ReceivedName(packet.id),
+      may_return ? std::optional(ReceivedValue(flight.mark, Progress::kComplete)) : std::nullopt,
+      nullptr);
 }
 
 void Sender::OnReceived(uint16_t id, InFlight* flight) {
@@ -267,7 +320,7 @@ void Sender::OnReceived(uint16_t id, InFlight* flight) {
     return release();
   }
   flight->awaits = InFlight::Awaits::kStore;
-  session_.SetPart(ReceivedName(id), ReceivedValue(flight->mark, false),
+  session_.SetPart(ReceivedName(id), ReceivedValue(flight->mark, Progress::kReceived),
                    [this, tag, group = flight->group, release](const auto&) {
                      Settle(tag, queue::Verdict::kSettle);
                      WhenSettled(group, release);

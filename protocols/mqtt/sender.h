@@ -22,8 +22,10 @@ class MqttSession;
 // The packet id of a message in the session's own queue follows from its key, so a redelivery has
 // the same id on any node. Other messages have the upper half of the ids.
 //
-// In a stored session, PUBREC is stored before the message is acknowledged, and PUBREL follows
-// both. So after a crash the client gets either PUBLISH or PUBREL again, whichever it expects.
+// In a stored session, a packet id with QoS 2 is stored before its message is sent. PUBREC is
+// stored before the message is acknowledged, and PUBREL follows both. So after a crash the client
+// gets either PUBLISH or PUBREL again. PUBREL also frees the id of a message that has left its
+// queue.
 //
 // The messages of queues wait while a page of retained messages is read and sent. So a retained
 // message never follows a newer one of its topic.
@@ -69,12 +71,22 @@ class Sender {
     cluster::GroupId group = {};
   };
 
+  // A packet that waits until its id is stored, or for an earlier packet.
+  struct Unwritten {
+    PacketWriter packet;
+    base::Bytes payload = {};
+    bool awaits_store = false;
+  };
+
   bool SendFrom(base::Ring<Outgoing>* line);
   bool Send(base::Ring<Outgoing>* line);
   void CheckAccess(base::Ring<Outgoing>* line, std::string key);
-  bool WasReceived(const Outgoing& outgoing, uint16_t id);
+  static bool FollowsRepetitions(const Outgoing& outgoing, const Message& message);
+  bool WasReceived(const Outgoing& outgoing, const Message& message, uint16_t id);
+  bool WasBegun(const Outgoing& outgoing, const Message& message, uint16_t id);
   bool Write(const Outgoing& outgoing, const Message& message, const std::string& topic,
              uint16_t id);
+  void OnIdStored();
   uint16_t NextFreeId();
   void Settle(uint64_t tag, queue::Verdict verdict);
   void OnReceived(uint16_t id, InFlight* flight);
@@ -90,6 +102,9 @@ class Sender {
   // The marks of messages that the client has received from an earlier connection, by their ids.
   // Their queue may deliver them again.
   std::map<uint16_t, uint64_t> received_;
+  // The same for messages that an earlier connection may have sent, and that have no PUBREC.
+  std::map<uint16_t, uint64_t> unanswered_;
+  std::list<Unwritten> unwritten_;  // The first one awaits the store.
   std::map<std::string, uint16_t, std::less<>> aliases_;
   uint16_t last_free_id_ = 0;
   bool is_held_ = true;

@@ -84,6 +84,48 @@ class OneNode(MqttTest):
         reader.publish("count", b"end")
         self.assertEqual(payloads(reader.receive_until(b"end")), [b"+1", b"+1"])
 
+    def test_the_packet_id_of_a_purged_message_is_released(self):
+        node = self.start()
+        device, writer = self.subscriber(node, "t", "device", 2, **STORED), self.connect(node)
+        writer.publish("t", b"purged", 2)
+        held = device.next().id
+        device.disconnect()
+        await_that(lambda: "1" in node.ctl("list_queues", "messages_ready", "--silent").split() and
+                   node.rows("list_consumers") == [], "the message has returned")
+        node.ctl("purge_queue", "mqtt-subscription-deviceqos1")
+        device = self.connect(node, "device", **STORED)
+        writer.publish("t", b"next", 2)
+        self.assertEqual(device.next()[:2], ("PUBREL", held))
+        device.acknowledge("PUBCOMP", held)
+        self.assertEqual(device.receive().payload, b"next")
+
+    def interrupt_qos_2(self, node, client_id):
+        """Returns the id of a message that the client has got, but not answered."""
+        device = self.subscriber(node, client_id, client_id, 2, **STORED)
+        self.connect(node).publish(client_id, b"once", 2)
+        held = device.next().id
+        device.disconnect()
+        return held
+
+    def test_a_repeated_pubrec_does_not_release_a_message_that_comes_again(self):
+        node = self.start({"mqtt.durable_queue_type": "quorum"})
+        node.ctl("set_policy", "later", "^mqtt-", '{"delayed-retry-type": "all", "delayed-retry-min": 600000}')
+        held = self.interrupt_qos_2(node, "device")
+        await_that(lambda: node.rows("list_consumers") == [], "the message has returned")
+        device = self.connect(node, "device", **STORED)
+        device.acknowledge("PUBREC", held)
+        device.publish("device", b"newer")
+        self.assertEqual(device.next().payload, b"newer")
+
+    def test_an_urgent_message_does_not_release_the_ids_of_those_behind_it(self):
+        node = self.start({"mqtt.durable_queue_type": "quorum"})
+        held = self.interrupt_qos_2(node, "device")
+        node.client().publish_confirmed("mqtt-subscription-deviceqos1", [b"urgent"], priority=9)
+        device = self.connect(node, "device", **STORED)
+        packets = {(each.type, each.id) for each in (device.next(), device.next())}
+        self.assertIn(("PUBLISH", held), packets)
+        self.assertNotIn(("PUBREL", held), packets)
+
     def test_another_user_cannot_leave_a_session_that_deceives_or_excludes_a_device(self):
         node = self.start()
         self.add_ann(node, "^own")
