@@ -173,6 +173,7 @@ void MqttSession::Resume(std::vector<Part> parts) {
                                       shared = std::move(shared)](const Refusal& refusal) mutable {
     if (refusal) {
       ReportError(*refusal);
+      for (const Subscription& each : shared) lost_parts_.push_back(kSharedPart + each.queue);
       shared.clear();
     }
     is_present_ = !refusal && lost_parts_.empty();
@@ -241,8 +242,11 @@ void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
 
 void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
   // The client has got its CONNACK.
-  for (; may_configure_ && !lost_parts_.empty(); lost_parts_.pop_back())
-    SetPart(lost_parts_.back(), std::nullopt, nullptr);
+  for (; may_configure_ && !lost_parts_.empty(); lost_parts_.pop_back()) {
+    // It stays a member without a subscription, so that the shared queue keeps its messages.
+    const bool is_share = lost_parts_.back().starts_with(kSharedPart);
+    SetPart(lost_parts_.back(), is_share ? std::optional(std::string()) : std::nullopt, nullptr);
+  }
   const Type type = header.type();
   const Version version = connection_.terms().version;
   if (type == Type::kPublish) return OnPublish(header.first, body);

@@ -113,7 +113,8 @@ class MqttSession final : public ClientChannel {
   std::vector<std::string> aliases_;  // The topics of the client's aliases, from 1 on.
   std::string will_key_;              // Empty: no will.
   Farewell farewell_{.sends_will = false};
-  std::vector<std::string> lost_parts_;  // Of deleted queues, until the client knows.
+  std::vector<std::string>
+      lost_parts_;  // Of deleted queues and refused shares, until the client knows.
   bool has_claimed_ = false;
   bool may_configure_ = false;  // The queues of the session.
   bool is_present_ = false;     // As CONNACK reports it.

@@ -126,6 +126,19 @@ class OneNode(MqttTest):
         self.assertIn(("PUBLISH", held), packets)
         self.assertNotIn(("PUBREL", held), packets)
 
+    def test_a_refused_share_ends_the_session_only_once_and_keeps_its_messages(self):
+        node = self.start()
+        node.ctl("add_user", *ANN)
+        node.ctl("set_permissions", "ann", *[".*"] * 3)
+        self.subscriber(node, "$share/g/jobs", "worker", login=ANN, **STORED).disconnect()
+        self.connect(node).publish("jobs", b"job")
+        node.ctl("set_permissions", "ann", ".*", ".*", "^amq.topic$")
+        for has_session in (False, True):
+            worker = self.connect(node, "worker", login=ANN, **STORED)
+            self.assertEqual(worker.has_session, has_session)
+            worker.disconnect()
+        self.assertEqual(self.subscriber(node, "$share/g/jobs").receive().payload, b"job")
+
     def test_another_user_cannot_leave_a_session_that_deceives_or_excludes_a_device(self):
         node = self.start()
         self.add_ann(node, "^own")
