@@ -20,8 +20,9 @@ namespace {
 // counted.
 constexpr size_t kKeptPacketBytesMax = 4096;
 constexpr size_t kClientIdBytesMax = 4096;  // Each change of the session's state has it twice.
-// The state continues to load, so the client's next attempt has a better chance.
-constexpr absl::Duration kConnackTimeout = absl::Seconds(10);
+// For each step before CONNACK. The state continues to load, so the next attempt has a better
+// chance.
+constexpr absl::Duration kOpeningStepTimeout = absl::Seconds(10);
 
 uint8_t ReturnCodeOfVersion3(Reason reason) {
   switch (reason) {
@@ -270,10 +271,14 @@ void Connection::Enter(const std::string& vhost, base::Bytes body, const Connect
     auto session = std::make_unique<MqttSession>(this);
     session_ = session.get();
     AddChannel(std::move(session));
-    SetTimer(platform().now() + kConnackTimeout);
+    OnOpeningStep();
     Wake();
     session_->Open(connect.will);
   });
+}
+
+void Connection::OnOpeningStep() {
+  if (!is_accepted_) SetTimer(platform().now() + kOpeningStepTimeout);
 }
 
 void Connection::OnTimer(base::MonotonicTime /*now*/) {

@@ -52,6 +52,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   const Config& mqtt_config() const { return config_; }
   const Terms& terms() const { return terms_; }
   using SocketClient::Resume;
+  void OnOpeningStep();           // Restarts the time for CONNACK.
   void Accept(bool has_session);  // Sends CONNACK.
   void Send(const PacketWriter& packet, const base::Bytes& payload = {});
   void SendAcknowledgement(Type type, uint16_t id, Reason reason = Reason::kSuccess);

@@ -92,6 +92,7 @@ void MqttSession::Inspect(base::Callback<void()> then) {
 }
 
 void MqttSession::LoadSubscriptions(uint8_t qos, base::Callback<void()> then) {
+  connection_.OnOpeningStep();
   if (qos == kQueuesOfSession) return then();
   cluster::Binding like;
   like.vhost = connection_.vhost();
@@ -201,6 +202,7 @@ void MqttSession::CheckQueue(const Part& part) {
 
 // The Declarer would refuse an exclusive queue of the earlier connection.
 void MqttSession::DeleteOldQueues(uint8_t qos) {
+  connection_.OnOpeningStep();
   if (qos == kQueuesOfSession) {
     subscriptions_ = Subscriptions();
     farewell_.sends_will = true;
@@ -218,6 +220,7 @@ void MqttSession::DeleteOldQueues(uint8_t qos) {
 }
 
 void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
+  connection_.OnOpeningStep();
   if (qos < kQueuesOfSession) {
     const QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
     if (queue == nullptr) return ResumeQueues(qos + 1, std::move(shared));

@@ -127,6 +127,7 @@ AnswerFn<Result> MqttSession::WhenStored(Fn fn) {
   return OnShard<absl::StatusOr<Result>>(
       connection_.platform(),
       Guard([this, fn = std::move(fn)](absl::StatusOr<Result> result) mutable {
+        connection_.OnOpeningStep();
         result.ok() ? fn(*std::move(result)) : connection_.Fail(result.status());
       }));
 }
