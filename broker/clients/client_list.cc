@@ -286,8 +286,8 @@ void ClientList::NoteError(const Client& client, std::string_view user, std::str
   const std::string subject = absl::StrCat(
       name == client.peer().address ? name : without_digits(name), "\n", base::Text(user));
   const std::string text(error.substr(0, Recurrences::kTextBytesMax));
-  const std::string detail =
-      text.starts_with("404") ? text : text.substr(0, 3) + without_digits(text);
+  const bool names_object = text.starts_with("404") || text.starts_with("client id");
+  const std::string detail = names_object ? text : text.substr(0, 3) + without_digits(text);
   platform_.ledger->Note({client.vhost(), Recurrences::kClientError, subject, detail}, 1,
                          absl::StrCat(name, "\n", base::Text(user), "\n", text));
 }

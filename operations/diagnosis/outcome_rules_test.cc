@@ -322,6 +322,14 @@ TEST_F(OutcomeRulesTest, ClientGetsOneFindingWithTheMostSpecificAdvice) {
   EXPECT_THAT(Summary(), HasSubstr("heartbeats"));
 }
 
+TEST_F(OutcomeRulesTest, AClientIdMayBeTakenOverTwice) {
+  SetError("client id taken over: sensor-7", {1, 1});
+  EXPECT_THAT(Found(), IsEmpty());
+  SetError("client id taken over: sensor-7", {1, 1, 1});
+  EXPECT_THAT(Summary(), HasSubstr("take a client id from each other"));
+  EXPECT_THAT(First().evidence, HasSubstr("sensor-7"));
+}
+
 TEST_F(OutcomeRulesTest, ConsumerMayLoseThreeConnectionsInARollingRestart) {
   SetError("the connection ended: reset", {1, 0, 1, 0, 1});
   EXPECT_THAT(Found(), IsEmpty());

@@ -368,6 +368,8 @@ void Connection::Fail(const Error& error) {
   amqp::ReplyError logged = amqp::Refuse(code, "");
   logged.text = error.text;
   platform().registry->OnConnectionError(*this, logged);
+  if (error.reason == Reason::kTakenOver)
+    platform().registry->OnCutOff(*this, absl::StrCat("client id taken over: ", terms_.client_id));
   CloseWith(error);
 }
 

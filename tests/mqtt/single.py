@@ -1,5 +1,6 @@
 """MQTT on one node."""
 
+import json
 import tempfile
 
 from tests.harness import mqtt
@@ -303,6 +304,22 @@ class OneNode(MqttTest):
         for _ in range(400):
             writer.publish("t", bytes(100_000))
         self.assertRegex(node.ctl("balance", "mqtt-subscription-slowqos0"), r"over the length limit +[1-9]")
+
+    def test_doctor_names_a_shared_client_id_and_dropped_messages_but_no_offline_session(self):
+        node = self.start({"warren.mqtt.qos0_backlog_max": "100KB"})
+        self.subscriber(node, "offline", "offline", **STORED).disconnect()
+        self.subscriber(node, "t", "slow", qos=0)
+        writer = self.connect(node)
+
+        def findings():
+            self.connect(node, "sensor-7")
+            for topic in ("offline", "unheard", *"t" * 10):
+                writer.publish(topic, bytes(100_000 if topic == "t" else 1))
+            rows = json.loads(node.attempt("doctor", "--formatter", "json").stdout)
+            return "client id taken over: sensor-7" in str(rows) and "slowqos0" in str(rows) and rows
+        rows = await_that(findings, "doctor has both findings", 120, 1)
+        self.assertLessEqual({"failing_client", "discarded_messages"}, {row["kind"] for row in rows})
+        self.assertNotRegex(str(rows), "offlineqos1|unroutable")
 
     def test_the_http_api_lists_and_deletes(self):
         node = self.start()

@@ -22,6 +22,9 @@ struct ErrorAdvice {
 };
 // The first that matches applies.
 constexpr auto kErrorAdvice = std::to_array<ErrorAdvice>({
+    {"client id taken over", 3, Severity::kWarning,
+     "Two MQTT clients take a client id from each other",
+     "Give each client an id of its own. `warrenctl list_mqtt_connections` shows the current one."},
     {"heartbeat", 2, Severity::kWarning, "A client misses its heartbeats again and again",
      "It probably blocks its connection's thread during long work. Do the work on another thread, "
      "or choose a longer heartbeat."},
