@@ -93,8 +93,6 @@ def a_client_can_use_topic_aliases():
         writer.publish(topic, b"1", alias=2)
         writer.publish("", b"2", alias=2)
         expect([reader.receive()[3:5] for _ in "12"], [(topic, b"1"), (topic, b"2")])
-        writer.send(writer.encode_publish(topic, alias=0))
-        expect(writer.await_end(), 0x94)
 
 
 @check
@@ -151,12 +149,12 @@ def qos_2_is_exactly_once_across_connections():
     with subscriber(topic, 2, **STORED) as reader, connect(**STORED) as writer:
         writer.send(writer.encode_publish(topic, b"once", 2, packet_id=7))
         writer.expect("PUBREC")
-        message = reader.next()
-        reader.acknowledge("PUBREC", message.id)
+        with connect(writer.id, **STORED) as again:
+            again.publish(topic, b"once", 2, packet_id=7, dup=True)
+        reader.acknowledge("PUBREC", reader.next().id)
         reader.expect("PUBREL")
     with connect(reader.id, **STORED) as reader, connect(writer.id, **STORED) as writer:
         reader.acknowledge("PUBCOMP", reader.expect("PUBREL").id)
-        writer.publish(topic, b"once", 2, packet_id=7, dup=True)
         writer.publish(topic, b"once", 2, packet_id=7)  # After PUBCOMP, it is a new message.
         writer.publish(topic, b"end", 2)
         expect([each.payload for each in reader.receive_until(b"end")], [b"once"])
@@ -230,15 +228,17 @@ def paho_works_over_each_transport():
     for transport, variable in (("tcp", "MQTT_PORT"), ("tcp", "MQTT_TLS_PORT"), ("websockets", "WEB_MQTT_PORT"),
                                 ("websockets", "WEB_MQTT_TLS_PORT")):
         for version in (paho.MQTTv311, paho.MQTTv5):
+            port = int(setting(variable))
             topic, arrived, bodies = unique(), queue.Queue(), [b"", bytes(range(256)) * 1000, *(b"%d" % n for n in range(50))]
             client = paho.Client(unique(), protocol=version, transport=transport)
             client.username_pw_set(*LOGIN)
+            client.max_inflight_messages_set(10)  # Paho ignores the server's Receive Maximum.
             client.ws_set_options("/ws")
             if "TLS" in variable:
                 client.tls_set(checks.CA_FILE)
             client.on_subscribe = lambda *_: arrived.put(None)
             client.on_message = lambda _client, _data, message: arrived.put(message.payload)
-            client.connect("localhost" if "TLS" in variable else checks.HOST, int(setting(variable)))
+            client.connect("localhost" if "TLS" in variable else checks.HOST, port)
             client.subscribe(topic, 2)
             while arrived.empty():
                 expect(client.loop(), 0)
@@ -306,6 +306,7 @@ def a_bad_packet_gets_its_reason_code_and_harms_no_subscriber():
                 (0x82, lambda own: own.encode_publish(topic, subscription_id=1)),
                 (0x82, lambda own: own.encode_publish(topic, expiry=[1, 2])),
                 (0x82, lambda own: own.encode_publish(topic, qos=1, packet_id=0)),
+                (0x94, lambda own: own.encode_publish(topic, alias=0)),
                 (0x82, lambda own: own.encode_publish("", alias=1)), (0x82, lambda _: mqtt.packet("AUTH")),
                 (0x82, lambda _: mqtt.packet("SUBSCRIBE", b"\0\1\0")), (0x82, lambda _: mqtt.packet("CONNECT")),
                 (0x81, lambda _: b"\x30\x80\x80\x80\x80\x01"),  # CVE-2025-66168
