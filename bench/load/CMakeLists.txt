@@ -6,6 +6,7 @@ warren_library(
     checker.cc
     options/command_line.cc
     consumer.cc
+    framed_socket.cc
     html.cc
     options/interpret.cc
     metrics.cc

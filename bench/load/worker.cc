@@ -55,6 +55,11 @@ asio::awaitable<absl::Status> CloseOne(co::ConnectionPtr connection) {
   co_return absl::OkStatus();
 }
 
+asio::awaitable<absl::Status> CloseOne(std::shared_ptr<FramedSocket> socket) {
+  co_await socket->Close();
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 Worker::Worker(const Options* options, const Plan* plan,
@@ -79,6 +84,13 @@ void Worker::Join() {
 void Worker::Watch(const ConnectionPtr& connection, const std::string& name) {
   connections_.push_back(connection);
   connection->OnClosed([this, name](const absl::Status& why) {
+    if (!closing_) failures_.push_back(absl::StrCat(name, ": ", why.message()));
+  });
+}
+
+void Worker::Watch(const std::shared_ptr<FramedSocket>& socket, const std::string& name) {
+  sockets_.push_back(socket);
+  socket->WhenClosed([this, name](const absl::Status& why) {
     if (!closing_) failures_.push_back(absl::StrCat(name, ": ", why.message()));
   });
 }
@@ -336,7 +348,8 @@ asio::awaitable<void> Worker::Close() {
   const absl::Status closed =
       co_await OpenMany(count, [&connections](uint32_t i) { return CloseOne(connections[i]); });
   closed.IgnoreError();  // Always OK
-  for (const auto& connection : stream_connections_) co_await connection->Close();
+  const auto close = [this](uint32_t i) { return CloseOne(sockets_[i]); };
+  (co_await OpenMany(static_cast<uint32_t>(sockets_.size()), close)).IgnoreError();
 }
 
 }  // namespace warren::load

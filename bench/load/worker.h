@@ -93,6 +93,7 @@ class Worker {
   boost::asio::awaitable<absl::Status> OpenMany(
       uint32_t count, std::function<boost::asio::awaitable<absl::Status>(uint32_t)> open);
   void Watch(const ConnectionPtr& connection, const std::string& name);
+  void Watch(const std::shared_ptr<FramedSocket>& socket, const std::string& name);
   void WatchChannel(const ConnectionPtr& connection, amqp::client::Channel* channel,
                     const std::string& name);
 
@@ -105,7 +106,7 @@ class Worker {
   ThreadStats stats_;
   std::vector<ConnectionPtr> connections_;
   std::vector<std::shared_ptr<amqp::client::Channel>> idle_channels_;
-  std::vector<StreamConnection::Ptr> stream_connections_;
+  std::vector<std::shared_ptr<FramedSocket>> sockets_;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Checker>> checkers_;  // See Plan::consumers_of.

@@ -23,11 +23,7 @@ asio::awaitable<absl::StatusOr<StreamConnection::Ptr>> Worker::ConnectStream(uin
     co_return absl::Status(connection.status().code(), absl::StrCat(server.connection_name, ": ",
                                                                     connection.status().message()));
   }
-  (*connection)->callbacks()->closed = [this,
-                                        name = server.connection_name](const absl::Status& why) {
-    if (!closing_) failures_.push_back(absl::StrCat(name, ": ", why.message()));
-  };
-  stream_connections_.push_back(*connection);
+  Watch(*connection, server.connection_name);
   co_return connection;
 }
 
@@ -84,9 +80,9 @@ asio::awaitable<absl::Status> Worker::OpenStreamProducers(Group group) {
   };
   connection->callbacks()->confirm = pass_on;
   connection->callbacks()->error = pass_on;
-  connection->callbacks()->written = [by_id] {
+  connection->WhenWritten([by_id] {
     for (StreamProducer* producer : by_id) producer->Pump();
-  };
+  });
   co_return absl::OkStatus();
 }
 
