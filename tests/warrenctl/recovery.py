@@ -1,5 +1,6 @@
 """Tests of nodes that return after recover_majority has declared them lost."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -8,10 +9,12 @@ import shutil
 import signal
 import socket
 import tempfile
+import unittest
 
 from tests.harness import amqp10
 from tests.harness.amqp import wire
 from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
 from tests.warrenctl import formation
 from tests.warrenctl.queues import QUORUM, messages, publish
 
@@ -278,6 +281,38 @@ class AnnotationTest(WithRecovery):
         self.recover(self.c, "a,b")
         await_that(lambda: messages(self.c).get("q") == 1, "the queue is back")
         self.assertIn(b"busy", receive(self.c, amqp10.Described(amqp10.ACCEPTED, [])))
+
+
+class TwoSurvivors(unittest.TestCase):
+    def test_the_one_that_goes_on_takes_its_damaged_entry_from_the_other(self):
+        nodes = self.enterContext(Cluster("abcde", {"warren.storage.memory": "1MiB", "max_message_size": 100_000,
+                                                    "warren.storage.segment_size": "8MiB"}))
+        a, b, *lost = nodes.values()
+        client = a.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True, "arguments": {
+            "x-queue-type": wire.Value("S", "quorum"), "x-quorum-initial-group-size": wire.Value("I", 5)}})
+        nodes.await_votes()
+        client.ask("confirm.select", {})
+        for number in range(40):
+            client.publish("", "q", b"order %03d" % number + bytes(90_000), **{"delivery-mode": 2})
+            self.assertEqual(client.next().name, "basic.ack")
+        await_that(lambda: DamagedSurvivor.stores(b, b"order 039"), "b has all")
+        for node, text in ((a, b"order 000"), (b, b"order 001")):
+            DamagedSurvivor.damage(node, text)
+        for node in lost:
+            node.kill()
+        await_that(lambda: a.attempt("recover_majority", "c,d,e").returncode == 0, "three nodes are down")
+
+        def first_delivery():
+            with contextlib.suppress(OSError, AssertionError, AttributeError):
+                consumer = a.client()
+                consumer.ask("basic.consume", {"queue": "q"})
+                return [consumer.next().body[:9] for _ in range(2)]
+            return None
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            recovery = pool.submit(a.ctl, "recover_majority", "c,d,e", "--for-good")
+            self.assertEqual(await_that(first_delivery, "the queue is back", every=0.02), [b"order 000", b"order 001"])
+            recovery.result()
 
 
 class DamagedSurvivor(WithRecovery):

@@ -366,6 +366,7 @@ class Group final : public GroupHandle {
   bool WantsDetails() const;
   absl::Status AdoptSnapshot(const raft::SnapshotRef& snapshot);
   bool CanSalvage() const;
+
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void AnswerFetch(uint64_t number);
@@ -378,6 +379,7 @@ class Group final : public GroupHandle {
 
   // group_lost_entries.cc: see GroupTraits::continues_after_lost_entries.
   bool GivesUpAlone(GroupKind kind, const raft::Membership& members) const;
+  raft::NodeSet OthersWithEntries() const;  // Requires: a core.
   static bool IsReplacement(const raft::Entry& entry);
   bool MayReplaceLostEntries() const;
   void MaybeSkipLostEntries();

@@ -11,11 +11,19 @@ constexpr uint64_t kReplacementsPerPassMax = 65'536;
 
 }  // namespace
 
-// Learners get their entries from the voters, so they cannot repair the only one.
+// New learners get their entries from the voters, so they cannot repair the only one.
 bool Group::GivesUpAlone(GroupKind kind, const raft::Membership& members) const {
   const auto found = machines_.find(kind);
   return found != machines_.end() && members.AllVoters() == raft::NodeSet{self()} &&
+         repair_.Survivors(members, ports_->clock().Now()).empty() &&
          (found->second.traits.continues_after_lost_entries || !found->second.stand_in.empty());
+}
+
+raft::NodeSet Group::OthersWithEntries() const {
+  raft::NodeSet others = repair_.Survivors(core_->membership(), ports_->clock().Now());
+  others.InsertAll(core_->membership().AllMembers());
+  others.Erase(self());
+  return others;
 }
 
 // May also hold for the first entry of a group's first leader.
@@ -45,7 +53,8 @@ void Group::MaybeSkipLostEntries() {
   if (!is_running_queue && !MayReplaceLostEntries()) return;
   raft::NodeSet others = repair_.incomplete_install() != nullptr
                              ? repair_.incomplete_install()->membership.AllMembers()
-                             : Members();
+                         : core_.has_value() ? OthersWithEntries()
+                                             : Members();
   others.Erase(self());
   repair_.fetcher()->AddSources(others);
   base::IntervalSet lost = repair_.fetcher()->LackedBy(others);

@@ -120,7 +120,14 @@ bool Group::EndAmnesia() {
 raft::StepResult Group::GoOnAlone() {
   if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
   ports_->Touch(id_);
-  return Step(raft::GoOnAlone{.clock = TimeOfOwnEntries()});
+  raft::NodeSet survivors;
+  for (const NodeId node : OthersWithEntries()) {
+    if (ports_->Trusts(node)) survivors.Insert(node);
+  }
+  const raft::StepResult result = Step(raft::GoOnAlone{.clock = TimeOfOwnEntries()});
+  if (result.outcome == raft::Outcome::kDone)
+    repair_.SetSurvivors(std::move(survivors), ports_->clock().Now());
+  return result;
 }
 
 void Group::FetchOnlyFrom(const raft::NodeSet& nodes, raft::Index applied) {

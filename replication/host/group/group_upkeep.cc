@@ -101,7 +101,7 @@ void Group::StartFetching(base::IntervalSet missing) {
   if (!found.ok()) return Fail(found.status());
   raft::NodeSet sources;
   if (found->snapshot != nullptr) sources = found->snapshot->membership.AllMembers();
-  if (core_.has_value()) sources.InsertAll(core_->membership().AllMembers());
+  if (core_.has_value()) sources.InsertAll(OthersWithEntries());
   sources.Erase(self());
   repair_.Start(std::make_unique<Fetcher>(config_, std::move(missing), found->base.id.index,
                                           found->terms, sources, bug_),
@@ -498,7 +498,7 @@ bool Group::Repairs(uint64_t number, const absl::Status& status) {
 }
 
 bool Group::StartRepair(const absl::Status& status) {
-  if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1 ||
+  if (!absl::IsDataLoss(status) || OthersWithEntries().empty() ||
       (!traits_.continues_after_lost_entries && GivesUpAlone(kind_, core_->membership())))
     return false;
   const auto found = ports_->log().Describe(id_);

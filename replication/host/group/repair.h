@@ -60,6 +60,20 @@ class Repair {
   }
   bool IsInstalling() const { return unstored_installs_ > 0 || incomplete_install_ != nullptr; }
 
+  // The running members that Group::GoOnAlone() has removed. They keep their entries, and are soon
+  // added again. One that is not has deleted its replica, or is lost.
+  void SetSurvivors(raft::NodeSet nodes, base::MonotonicTime now) {
+    survivors_ = std::move(nodes);
+    survivors_return_by_ = now + kSurvivorsReturnWithin;
+  }
+  raft::NodeSet Survivors(const raft::Membership& members, base::MonotonicTime now) const {
+    raft::NodeSet nodes;
+    for (const raft::NodeId node : survivors_) {
+      if (members.Contains(node) || now < survivors_return_by_) nodes.Insert(node);
+    }
+    return nodes;
+  }
+
   // The entries that no member has any more.
   base::IntervalSet& lost() { return lost_; }
   void GiveUp(const base::IntervalSet& live) {
@@ -74,11 +88,14 @@ class Repair {
 
  private:
   static constexpr absl::Duration kReportEvery = absl::Seconds(10);
+  static constexpr absl::Duration kSurvivorsReturnWithin = absl::Minutes(2);
 
   std::unique_ptr<Fetcher> fetcher_;
   base::MonotonicTime report_at_;
   raft::SnapshotRef incomplete_install_;
   uint32_t unstored_installs_ = 0;
+  raft::NodeSet survivors_;
+  base::MonotonicTime survivors_return_by_;
   base::IntervalSet lost_;
   uint64_t newly_lost_ = 0;
   uint64_t given_up_ = 0;
