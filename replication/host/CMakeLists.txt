@@ -16,6 +16,7 @@ warren_library(
     group/group_members.cc
     group/group_move.cc
     group/group_output.cc
+    group/group_reads.cc
     group/group_requests.cc
     group_spec.cc
     machine_kinds.cc

@@ -367,6 +367,7 @@ class Group final : public GroupHandle {
   absl::Status AdoptSnapshot(const raft::SnapshotRef& snapshot);
   bool CanSalvage() const;
 
+  // group_reads.cc
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void AnswerFetch(uint64_t number);
