@@ -43,6 +43,24 @@ std::optional<uint64_t> UnsignedOf(const boost::json::value* value) {
   return static_cast<uint64_t>(value->get_int64());
 }
 
+int64_t OffsetOf(const StreamPosition::State& state) {
+  return state.known ? state.known->offset : -1;
+}
+
+// A static shovel belongs to the vhost of its destination, unless only its source is in this
+// cluster.
+std::string VhostOfLink(const LinkSpec& spec) {
+  if (!spec.is_node_local) return spec.id.vhost;
+  const auto uri_of = [](const Endpoint& end) {
+    return end.uris.size() == 0 ? amqp::Uri()
+                                : amqp::ParseUri(end.uris[0].Reveal()).value_or(amqp::Uri());
+  };
+  const bool is_outgoing = uri_of(spec.source).host.empty() &&
+                           (spec.destination.is_http || !uri_of(spec.destination).host.empty());
+  const Endpoint& end = is_outgoing ? spec.source : spec.destination;
+  return uri_of(end).vhost.value_or(end.vhost);
+}
+
 // Returns true unless the link has only advanced.
 bool DiffersInKind(StreamPosition::State before, const StreamPosition::State& now) {
   if (before.known && now.known && before.known->offset <= now.known->offset)
@@ -160,9 +178,6 @@ const StoredPositions::Record* StoredPositions::FindLatest(const std::string& na
 // Of the positions of a static shovel on several nodes, the latest one skips nothing.
 const StoredPositions::Record* StoredPositions::FindSuperseding(
     const std::string& name, const StreamPosition::State& own) const {
-  const auto offset = [](const StreamPosition::State& of) {
-    return of.known ? of.known->offset : -1;
-  };
   const std::string prefix = PrefixOfRestored(name);
   const Record* latest = nullptr;
   for (auto each = written_.lower_bound(prefix);
@@ -170,12 +185,12 @@ const StoredPositions::Record* StoredPositions::FindSuperseding(
     const Record& record = each->second;
     if (record.state.stream == own.stream && record.history != history_ &&
         !HasEnded(each->first, record) &&
-        (latest == nullptr || offset(record.state) > offset(latest->state)))
+        (latest == nullptr || OffsetOf(record.state) > OffsetOf(latest->state)))
       latest = &record;
   }
   const bool is_earlier = latest != nullptr && latest->state.since &&
                           *latest->state.since < own.since.value_or(INT64_MAX) &&
-                          (!own.known || offset(latest->state) <= offset(own));
+                          (!own.known || OffsetOf(latest->state) <= OffsetOf(own));
   return is_earlier ? latest : nullptr;
 }
 
@@ -249,20 +264,35 @@ bool StoredPositions::HasEnded(const std::string& name, const Record& record) co
   return found != deleted_.end() && found->second == record.life;
 }
 
-StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
-  const Record* record = FindLatest(NameOf(spec));
-  // A node that replaces another one, or that of a promoted standby, must not begin at the end.
+// For a static shovel. A node that replaces another one, or that of a promoted standby, must not
+// begin at the end. Nor must it return to where it was before the other site ran the shovel.
+const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& spec,
+                                                              const Record* own) const {
+  if (own != nullptr && own->history == history_) return own;
   const std::string prefix = PrefixOfPosition(spec.id);
-  const bool inherits = record == nullptr && spec.is_node_local;
+  const Record* best = own;
   for (auto each = written_.lower_bound(prefix);
-       inherits && each != written_.end() && each->first.starts_with(prefix); ++each) {
+       each != written_.end() && each->first.starts_with(prefix); ++each) {
     const Record& other = each->second;
-    if (other.state.depends_on_time &&
-        (record == nullptr || (record->history != history_ && other.history == history_)))
-      record = &other;
+    const bool continues_best = best != nullptr && best->history != history_ &&
+                                other.history != (own == nullptr ? best : own)->history &&
+                                other.state.stream == best->state.stream &&
+                                other.servers == best->servers &&
+                                OffsetOf(other.state) > OffsetOf(best->state);
+    const bool is_newer =
+        own == nullptr && other.state.depends_on_time &&
+        (best == nullptr || (best->history != history_ && other.history == history_));
+    if (continues_best || is_newer) best = &other;
   }
+  return best;
+}
+
+StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
+  const std::string name = NameOf(spec);
+  const Record* record = FindLatest(name);
+  if (spec.is_node_local) record = FindInherited(spec, record);
   if (record == nullptr) return {};
-  if (const Record* const restored = FindSuperseding(prefix, record->state)) record = restored;
+  if (const Record* const restored = FindSuperseding(name, record->state)) record = restored;
   StreamPosition position(record->state);
   // A switchover loses nothing, and this node may not have run its static shovel for months.
   const bool may_be_outdated = spec.is_node_local && (history_ & kAfterSwitchover) != 0;
@@ -292,7 +322,7 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
     record.life = latest == nullptr ? rng_.Next() : latest->life;
     record.history = history_;
     record.link_id = link_id;
-    record.vhost = cluster::Fingerprint(spec.id.vhost);
+    record.vhost = cluster::Fingerprint(VhostOfLink(spec));
     const auto written = written_.find(name);
     const Record* const earlier =
         latest == nullptr && written != written_.end() ? &written->second : latest;

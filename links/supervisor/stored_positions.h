@@ -74,6 +74,7 @@ class StoredPositions {
   bool IsDeleted(const std::string& name, const std::map<std::string, uint64_t>& births) const;
   bool HasEnded(const std::string& name, const Record& record) const;
   const Record* FindLatest(const std::string& name) const;
+  const Record* FindInherited(const LinkSpec& spec, const Record* own) const;
   const Record* FindSuperseding(const std::string& name, const StreamPosition::State& own) const;
   void DeleteRestored(const std::string& name, const StreamPosition::State& state);
 

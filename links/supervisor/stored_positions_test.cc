@@ -4,6 +4,8 @@
 
 #include "gtest/gtest.h"
 
+#include "cluster/access/fingerprint.h"
+
 namespace warren::links {
 namespace {
 
@@ -107,6 +109,22 @@ TEST_F(StoredPositionsTest, ALinkUsesItsOwnPositionAfterAChangeOfTheLinkId) {
   EXPECT_TRUE(b_.Load(spec_).state().is_rewound);
   b_.Note(spec_, At(3), Moment::kRunning);
   EXPECT_EQ(b_.Load(spec_).state(), At(3));
+}
+
+TEST_F(StoredPositionsTest, AStaticShovelContinuesWhereTheOtherSiteWasAfterAFailover) {
+  spec_.is_node_local = true;
+  spec_.id.vhost = "";
+  spec_.destination.uris = {base::Secret("amqp:///shop")};
+  for (const auto& [node, offset] : {std::pair(&b_, 1), std::pair(&a_, 200)}) {
+    Publish();
+    node->Note(spec_, At(offset), Moment::kRunning);
+    Write(*node);
+    ++catalog_.history;
+  }
+  Publish();
+  EXPECT_EQ(b_.Load(spec_).state().known, At(200).known);
+  const std::string vhost = "\"vhost\":" + std::to_string(cluster::Fingerprint("shop"));
+  EXPECT_NE(catalog_.parameters.begin()->second.find(vhost), std::string::npos);
 }
 
 TEST_F(StoredPositionsTest, ALostWriteIsRepeatedUnlessAnotherNodeHasWritten) {
