@@ -163,6 +163,7 @@ void MqttSession::Resume(std::vector<Part> parts) {
   QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange};
   for (const Part& part : parts) {
     if (part.name.starts_with(kQueuePart)) CheckQueue(part);
+    if (part.name.starts_with(kSharedPart)) idle_shares_.insert(part.name.substr(1));
     std::optional<Subscription> each =
         part.name.starts_with(kSharedPart) ? Subscription::FromPart(part.value) : std::nullopt;
     if (!each) continue;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -115,6 +116,7 @@ class MqttSession final : public ClientChannel {
   Farewell farewell_{.sends_will = false};
   std::vector<std::string>
       lost_parts_;  // Of deleted queues and refused shares, until the client knows.
+  std::set<std::string> idle_shares_;  // The queues of shares that it has joined, but not resumed.
   bool has_claimed_ = false;
   bool may_configure_ = false;  // The queues of the session.
   bool is_present_ = false;     // As CONNACK reports it.

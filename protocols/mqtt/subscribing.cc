@@ -126,7 +126,9 @@ void MqttSession::Add(Subscription added, Step done) {
   if (is_new_member) needs.deleted_queues = {QueueOfSession(connection_.client_id(), 1)};
   Step finish = [this, subscription, is_new_member,
                  done = std::move(done)](Refusal refusal) mutable {
-    if (!refusal || !is_new_member) return done(std::move(refusal));
+    if (!refusal) idle_shares_.erase(subscription->queue);
+    if (!refusal || !is_new_member || idle_shares_.contains(subscription->queue))
+      return done(std::move(refusal));
     LeaveShare(subscription->queue, [refusal = std::move(refusal), done = std::move(done)](
                                         const Refusal&) mutable { done(refusal); });
   };
@@ -242,6 +244,9 @@ void MqttSession::ChargeSubscriptions() {
 
 void MqttSession::Unsubscribe(std::string_view name) {
   const Subscription* const found = subscriptions_.Find(name);
+  if (found == nullptr && name.starts_with("$share/") && idle_shares_.erase(QueueOfShare(name)) > 0)
+    return LeaveShare(QueueOfShare(name),
+                      [this](const Refusal&) { EndFilter(CodeOf(Reason::kSuccess)); });
   if (found == nullptr) return EndFilter(CodeOf(Reason::kNoSubscription));
   Step finish = [this, name, bytes = MemoryOf(*found)](const Refusal& refusal) {
     if (refusal) return RefuseFilter(*refusal);
