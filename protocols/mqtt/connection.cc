@@ -291,6 +291,8 @@ void Connection::Accept(bool has_session) {
   PutNumber(PropertyId::kSessionExpiry, terms_.expiry_seconds, &properties);
   PutNumber(PropertyId::kMaximumPacketSize, config_.packet_bytes_max, &properties);
   PutNumber(PropertyId::kTopicAliasMaximum, config_.topic_aliases_max, &properties);
+  if (terms_.UnreleasedMax() < UINT16_MAX)
+    PutNumber(PropertyId::kReceiveMaximum, terms_.UnreleasedMax(), &properties);
   if (terms_.is_id_assigned) PutText(PropertyId::kAssignedClientId, terms_.client_id, &properties);
   if (terms_.changed_keep_alive)
     PutNumber(PropertyId::kServerKeepAlive, *terms_.changed_keep_alive, &properties);

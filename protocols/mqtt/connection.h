@@ -25,6 +25,14 @@ struct Terms {
   uint16_t window = 0;         // Of messages to the client.
   uint16_t topic_aliases = 0;  // The same.
   uint32_t packet_bytes_max = kPacketBytesMax;
+
+  // The limit for the client's messages with QoS 2 before their PUBREL. In a stored session, each
+  // takes memory on all nodes.
+  uint16_t UnreleasedMax() const {
+    constexpr size_t kBytesMax = 4 << 20, kRowBytes = 100;
+    return expiry_seconds == 0 ? UINT16_MAX
+                               : static_cast<uint16_t>(kBytesMax / (kRowBytes + client_id.size()));
+  }
 };
 
 // Splits the input into packets, and handles the login, the keep alive and errors. Its MqttSession

@@ -54,6 +54,7 @@ enum class Reason : uint8_t {
   kInvalidFilter = 0x8f,
   kInvalidTopic = 0x90,
   kUnknownPacketId = 0x92,
+  kReceiveMaximumExceeded = 0x93,
   kInvalidTopicAlias = 0x94,
   kTooLarge = 0x95,
   kQuotaExceeded = 0x97,

@@ -63,9 +63,15 @@ void Receiver::Receive(Flags flags, Published message, const Refusal& refusal) {
   unpublished_.PushBack(std::move(incoming));
 }
 
-// Returns false if the answer to the same message is on its way.
+// Returns false if the answer to the same message is on its way, or if the connection has failed.
 bool Receiver::BeginOnce(Incoming* incoming) {
   using State = Unreleased::State;
+  const uint16_t most = session_.connection().terms().UnreleasedMax();
+  if (unreleased_.size() >= most && !unreleased_.contains(incoming->flags.id)) {
+    session_.connection().Fail(Error{Reason::kReceiveMaximumExceeded,
+                                     absl::StrCat(most, " messages with QoS 2 wait for PUBREL")});
+    return false;
+  }
   const uint64_t hash =
       StableHash(incoming->message.payload.view(), StableHash(incoming->message.key));
   const auto [entry, is_new] = unreleased_.try_emplace(incoming->flags.id);

@@ -138,7 +138,19 @@ class OneNode(MqttTest):
             worker = self.connect(node, "worker", login=ANN, **STORED)
             self.assertEqual(worker.has_session, has_session)
             worker.disconnect()
-        self.assertEqual(self.subscriber(node, "$share/g/jobs").receive().payload, b"job")
+        self.assertEqual(self.connect(node, "worker", login=ANN, **STORED).subscribe("$share/g/jobs"), 0x87)
+        other = self.subscriber(node, "$share/g/jobs")
+        self.assertEqual(other.receive().payload, b"job")
+        other.disconnect()
+        self.assertEqual(self.connect(node, "worker", login=ANN, **STORED).unsubscribe("$share/g/jobs"), (0,))
+        await_that(lambda: not queues(node), "the share has ended")
+
+    def test_unreleased_messages_have_a_limit(self):
+        client = self.connect(self.start(), "x" * 4096, **STORED)
+        most = dict(client.connack.properties)["receive_max"]
+        self.assertLess(most, 1024)
+        client.send(b"".join(client.encode_publish("t", qos=2) for _ in range(most + 1)))
+        self.assertEqual(client.await_end(), 0x93)
 
     def test_another_user_cannot_leave_a_session_that_deceives_or_excludes_a_device(self):
         node = self.start()
