@@ -33,4 +33,4 @@ add_test(NAME bench.session COMMAND warren-bench session --tiny)
 get_directory_property(tests TESTS)
 set_tests_properties(${tests} PROPERTIES LABELS bench)
 
-warren_add_folders(amqp10 broker cluster librabbitmq links load standby streams)
+warren_add_folders(amqp10 broker cluster librabbitmq links load mqtt standby streams)

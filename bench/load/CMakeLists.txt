@@ -10,6 +10,7 @@ warren_library(
     html.cc
     options/interpret.cc
     metrics.cc
+    mqtt_clients.cc
     options/options.cc
     plan.cc
     plot.cc
@@ -27,7 +28,7 @@ warren_library(
     worker_streams.cc
   UNOPTIMISED options/command_line.cc html.cc options/interpret.cc plot.cc
   DEPS
-    warren::amqp10 warren::amqp_client warren::base warren::links_amqp10 warren::stream warren::stream_codec
+    warren::amqp10 warren::amqp_client warren::base warren::links_amqp10 warren::mqtt_codec warren::stream warren::stream_codec
     absl::flat_hash_map absl::status absl::statusor absl::strings
     absl::str_format absl::time Boost::headers CLI11::CLI11 fmt::fmt)
 

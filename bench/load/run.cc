@@ -25,7 +25,7 @@ namespace asio = boost::asio;
 namespace co = amqp::client::co;
 using amqp::client::ConnectionOptions;
 
-constexpr uint16_t kStreamPort = 5552, kStreamTlsPort = 5551;
+constexpr uint16_t kStreamPort = 5552, kStreamTlsPort = 5551, kMqttPort = 1883, kMqttTlsPort = 8883;
 
 absl::StatusOr<std::vector<ConnectionOptions>> ServersOf(const Options& options) {
   std::vector<ConnectionOptions> servers;
@@ -34,6 +34,8 @@ absl::StatusOr<std::vector<ConnectionOptions>> ServersOf(const Options& options)
     if (options.protocol == Protocol::kStream && !parsed.port.has_value()) {
       parsed.port = parsed.tls ? kStreamTlsPort : kStreamPort;
     }
+    if (options.protocol == Protocol::kMqtt && !parsed.port.has_value())
+      parsed.port = parsed.tls ? kMqttTlsPort : kMqttPort;
     absl::StatusOr<ConnectionOptions> server = ConnectionOptions::FromUri(parsed);
     if (!server.ok()) return server.status();
     server->heartbeat_seconds = options.heartbeat_seconds;
@@ -114,7 +116,7 @@ asio::awaitable<absl::Status> LoadRun::Prepare() {
   } else {
     WARREN_CO_ASSIGN_OR_RETURN(servers_, ServersOf(options_));
   }
-  if (options_.producers + options_.consumers > 0) {
+  if (options_.producers + options_.consumers > 0 && options_.protocol != Protocol::kMqtt) {
     WARREN_CO_RETURN_IF_ERROR(co_await OpenControl());
   }
   if (options_.idle_connections > 0 && options_.has_amqp10_producers)

@@ -165,6 +165,7 @@ asio::awaitable<absl::Status> Worker::OpenMany(
 }
 
 asio::awaitable<absl::Status> Worker::OpenIdleOne(uint32_t number) {
+  if (options_->protocol == Protocol::kMqtt) co_return co_await OpenIdleMqtt(number);
   if (options_->protocol == Protocol::kStream) {
     co_return (co_await ConnectStream(number, "idle")).status();
   }
@@ -199,6 +200,7 @@ asio::awaitable<absl::Status> Worker::OpenConsumers() {
   }
   const auto count = static_cast<uint32_t>(groups.size());
   co_return co_await OpenMany(count, [this, &groups](uint32_t i) {
+    if (options_->protocol == Protocol::kMqtt) return OpenMqttConsumer(groups[i].front());
     return options_->protocol == Protocol::kStream ? OpenStreamConsumers(groups[i])
                                                    : OpenConsumerGroup(groups[i]);
   });
@@ -245,6 +247,7 @@ asio::awaitable<absl::Status> Worker::OpenProducers() {
   std::vector<Group> groups = GroupsOf(plan_->producers, thread_number_);
   const auto count = static_cast<uint32_t>(groups.size());
   co_return co_await OpenMany(count, [this, &groups](uint32_t i) {
+    if (options_->protocol == Protocol::kMqtt) return OpenMqttProducer(groups[i].front());
     return options_->protocol == Protocol::kStream ? OpenStreamProducers(groups[i])
                                                    : OpenProducerGroup(groups[i]);
   });

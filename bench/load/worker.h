@@ -87,6 +87,9 @@ class Worker {
                                                                               std::string role);
   boost::asio::awaitable<absl::Status> OpenStreamConsumers(Group group);
   boost::asio::awaitable<absl::Status> OpenStreamProducers(Group group);
+  boost::asio::awaitable<absl::Status> OpenMqttConsumer(size_t planned);
+  boost::asio::awaitable<absl::Status> OpenMqttProducer(size_t planned);
+  boost::asio::awaitable<absl::Status> OpenIdleMqtt(uint32_t number);
   boost::asio::awaitable<absl::Status> OpenIdleOne(uint32_t number);
   // Calls `open` with the numbers from 0 to count - 1, several at the same time. Returns the first
   // error.

@@ -1,7 +1,7 @@
-# ./dev bench broker, cluster, streams, amqp10, links, standby, management, access and quotas. May install RabbitMQ.
+# ./dev bench broker, cluster, streams, amqp10, mqtt, links, standby, management, access and quotas. May install RabbitMQ.
 # Sourced by ./dev.
 
-# bench_broker broker|cluster|streams|amqp10|links|standby|management|access|quotas ARGUMENTS...
+# bench_broker broker|cluster|streams|amqp10|mqtt|links|standby|management|access|quotas ARGUMENTS...
 bench_broker() {
   local module=bench.$1.compare
   if [[ ! -e $root/bench/$1/compare.py ]]; then module=bench.$1.measure; fi
@@ -15,5 +15,6 @@ bench_broker() {
     ensure_rabbitmq
     if [[ $module == bench.cluster.compare ]]; then ensure_rabbitmq_with_mirrors; fi
   fi
+  if [[ " $* " == *[\ =]"mosquitto "* ]] && command -v apt-get >/dev/null; then ensure_installed mosquitto; fi
   PYTHONPATH=$root exec python3 -m "$module" --bin "$root/build/$preset/bin" "${arguments[@]}"
 }

@@ -174,13 +174,17 @@ void AddRun(CLI::App* app, Options* options, RawOptions* raw) {
 
 void AddConnections(CLI::App* app, Options* options, RawOptions* raw) {
   Head(app, "Connections");
-  app->add_option("-h,--uri", raw->uri,
-                  "amqp[s]://, or rabbitmq-stream[+tls]:// for the stream protocol (default: "
-                  "amqp://guest:guest@127.0.0.1:5672/)");
+  app->add_option(
+      "-h,--uri", raw->uri,
+      "amqp[s]://, mqtt[s]://, or rabbitmq-stream[+tls]:// for the stream protocol (default: "
+      "amqp://guest:guest@127.0.0.1:5672/)");
   app->add_option("--uris", raw->uris,
                   "Several URIs, separated by commas, which connections use in turn (-H)");
   app->add_option("--protocol", raw->protocol, "For amqp[s]://: amqp091 (default) or amqp10")
       ->check(CLI::IsMember({"amqp091", "amqp10"}));
+  app->add_option("--mqtt-qos", options->mqtt_qos, "MQTT: the QoS of messages and subscriptions")
+      ->check(CLI::Range(0, 2))
+      ->capture_default_str();
   app->add_option("--consumer-protocol", raw->consumer_protocol, "If consumers use the other one")
       ->check(CLI::IsMember({"amqp091", "amqp10"}));
   app->add_option("-b,--heartbeat", options->heartbeat_seconds, "Seconds")->capture_default_str();

@@ -84,7 +84,31 @@ bool MayDrop(const Options& options) {
   return expires || (limited && !(refuses && options.confirm > 0));
 }
 
+absl::Status SetMqtt(const RawOptions& raw, Options* options) {
+  constexpr uint32_t kMqttWindow = 10;
+  if (options->sink || options->auto_ack || options->mandatory || options->quorum ||
+      options->stream_queue || options->multi_ack_every > 1 || options->header_values > 0 ||
+      std::max(options->producer_channels, options->consumer_channels) > 1 ||
+      options->exit_when == ExitWhen::kEmpty || raw.has_routing_key ||
+      !absl::StrCat(options->exchange, raw.type, raw.queue_args, raw.consumer_args, raw.protocol,
+                    raw.consumer_protocol, raw.stream_offset, raw.durable)
+           .empty()) {
+    return absl::InvalidArgumentError(
+        "the options for channels, exchanges, types of queues, arguments and acknowledgements do "
+        "not apply to MQTT");
+  }
+  if (options->mqtt_qos == 0 && options->confirm > 0)
+    return absl::InvalidArgumentError("--confirm needs --mqtt-qos 1 or 2");
+  options->protocol = Protocol::kMqtt;
+  if (options->mqtt_qos > 0 && options->confirm == 0) options->confirm = kMqttWindow;
+  return absl::OkStatus();
+}
+
 absl::Status SetProtocol(const RawOptions& raw, Options* options) {
+  const auto has_mqtt_scheme = [](const std::string& uri) { return uri.starts_with("mqtt"); };
+  if (std::ranges::all_of(options->uris, has_mqtt_scheme)) return SetMqtt(raw, options);
+  if (options->mqtt_qos > 0 || std::ranges::any_of(options->uris, has_mqtt_scheme))
+    return absl::InvalidArgumentError("for MQTT, all URIs must begin with mqtt[s]://");
   const auto has_stream_scheme = [](const std::string& uri) { return AsAmqpUri(uri).has_value(); };
   options->has_amqp10_producers = raw.protocol == "amqp10";
   options->has_amqp10_consumers =
@@ -150,6 +174,7 @@ absl::Status SetTopology(const RawOptions& raw, Options* options) {
     WARREN_RETURN_IF_ERROR(SetBool(raw.durable, "--durable", &durable));
     options->durable = durable;
   }
+  if (options->protocol == Protocol::kMqtt) options->stream_queue = true;
   if (options->quorum) options->queue_arguments.emplace_back("x-queue-type", std::string("quorum"));
   if (!raw.type.empty()) {
     options->exchange_type = raw.type;

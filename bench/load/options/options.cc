@@ -61,8 +61,10 @@ absl::StatusOr<stream::OffsetSpec> ParseOffset(const std::string& text) {
       "'", text, "' is not first, last, next, an offset, or a time like 2026-06-03T08:45:54Z"));
 }
 
-std::optional<std::string> AsAmqpUri(const std::string& stream_uri) {
-  absl::string_view rest = stream_uri;
+std::optional<std::string> AsAmqpUri(const std::string& uri) {
+  absl::string_view rest = uri;
+  if (absl::ConsumePrefix(&rest, "mqtt://")) return absl::StrCat("amqp://", rest);
+  if (absl::ConsumePrefix(&rest, "mqtts://")) return absl::StrCat("amqps://", rest);
   if (absl::ConsumePrefix(&rest, "rabbitmq-stream://")) return absl::StrCat("amqp://", rest);
   if (absl::ConsumePrefix(&rest, "rabbitmq-stream+tls://")) return absl::StrCat("amqps://", rest);
   return std::nullopt;

@@ -16,7 +16,7 @@
 
 namespace warren::load {
 
-enum class Protocol : uint8_t { kAmqp, kStream };
+enum class Protocol : uint8_t { kAmqp, kStream, kMqtt };
 enum class ExitWhen : uint8_t { kNever, kEmpty, kIdle };
 
 // An argument of a queue or consumer. The text determines its type: 5 is a number, true a boolean.
@@ -44,7 +44,7 @@ struct Options {
   uint32_t queue_from = 1;
   uint32_t queue_to = 1;
   bool quorum = false;
-  bool stream_queue = false;
+  bool stream_queue = false;  // Each consumer receives all messages. Also set for MQTT.
   std::optional<stream::OffsetSpec> stream_offset;  // Where consumers start. Default: next.
   bool predeclared = false;                         // Do not declare, bind or delete anything.
   bool auto_delete = true;
@@ -68,6 +68,7 @@ struct Options {
   uint32_t multi_ack_every = 1;
   absl::Duration consumer_latency;  // Simulated processing time of a message.
   uint16_t batch_size = 100;        // Stream protocol: maximum number of messages in a frame.
+  uint16_t mqtt_qos = 0;            // Of messages and subscriptions.
   uint16_t initial_credits = 10;    // Stream protocol: unprocessed chunks of a consumer.
 
   absl::Duration time;             // Duration of publishing; 0: until stopped.
@@ -109,9 +110,9 @@ absl::StatusOr<Arguments> ParseArguments(std::string_view text);
 // Parses first, last, next, an offset, or a time such as 2026-06-03T08:45:54Z.
 absl::StatusOr<stream::OffsetSpec> ParseOffset(const std::string& text);
 
-// Converts a URI of the stream protocol, rabbitmq-stream[+tls]://, to amqp[s]:// with the same
+// Converts rabbitmq-stream[+tls]:// or mqtt[s]:// to amqp[s]:// with the same
 // parts. Returns nullopt for other URIs.
-std::optional<std::string> AsAmqpUri(const std::string& stream_uri);
+std::optional<std::string> AsAmqpUri(const std::string& uri);
 
 // Parses a duration like "30", "2.5", "500ms" or "2m". A number without a unit uses `unit`.
 absl::StatusOr<absl::Duration> ParseDuration(std::string_view text,

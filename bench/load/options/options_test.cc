@@ -189,6 +189,18 @@ TEST(LoadOptionsTest, TheSchemeSelectsTheStreamProtocol) {
   EXPECT_EQ(AsAmqpUri(options.uris.front()), "amqps://u:p@h");
 }
 
+TEST(LoadOptionsTest, EachSubscriberOfMqttReceivesAllMessages) {
+  WARREN_ASSERT_OK_AND_ASSIGN(const Options options,
+                              Parse({"-h", "mqtts://h", "--mqtt-qos", "1", "-y", "2"}));
+  EXPECT_EQ(options.protocol, Protocol::kMqtt);
+  EXPECT_EQ(options.confirm, 10u);
+  EXPECT_TRUE(options.auto_delete);
+  EXPECT_THAT(MakePlan(options).producers[0].reaches, ElementsAre(0u, 1u));
+  EXPECT_FALSE(Parse({"-h", "mqtt://h", "-qq"}).ok());
+  EXPECT_FALSE(Parse({"-h", "mqtt://h", "-c", "5"}).ok());
+  EXPECT_FALSE(Parse({"--mqtt-qos", "1"}).ok());
+}
+
 TEST(LoadOptionsTest, ConsumersMayUseAnotherProtocolThanProducers) {
   WARREN_ASSERT_OK_AND_ASSIGN(const Options both, Parse({"--protocol", "amqp10"}));
   EXPECT_TRUE(both.has_amqp10_producers && both.has_amqp10_consumers);
