@@ -116,7 +116,7 @@ class Link:
         self._writer.transport.abort()
 
 
-def _split(flags, body):
+def split(flags, body):
     """Returns the packet id and the payload of PUBLISH."""
     rest = body[2 + int.from_bytes(body[:2]):]
     return (rest[:2], rest[2:]) if flags & 6 else (None, rest)
@@ -164,7 +164,7 @@ class Subscriber(_Device):
                 self._unreleased.discard(body[:2])
                 channel.send("PUBCOMP", body[:2])
             elif kind == "PUBLISH":
-                packet_id, payload = _split(flags, body)
+                packet_id, payload = split(flags, body)
                 is_once = flags & 6 == 4
                 if packet_id not in self._unreleased:
                     self._take(payload, is_once)
@@ -248,7 +248,7 @@ class Retainer(clients.Worker):
         kind, flags, body = await channel.await_packet()
         if kind != "PUBLISH":
             raise Lost(f"{kind} has arrived instead of PUBLISH")
-        found = int(_split(flags, body)[1])
+        found = int(split(flags, body)[1])
         if not self._stored <= found <= self._sent:
             self._ledger.fault("sessions", f"the retained number is {found}, although {self._stored} was acknowledged")
         self._sent += 1

@@ -8,8 +8,8 @@ import random
 import time
 import types
 
-from chaos.hosts import amqp, amqp10, clients, stream_protocol
-from chaos.hosts.everything.flows import DEAD_LETTER_QUEUES, EXCHANGE, FEDERATED_EXCHANGE, FLOWS, QUORUM
+from chaos.hosts import amqp, amqp10, clients, mqtt, stream_protocol
+from chaos.hosts.everything.flows import DEAD_LETTER_QUEUES, EXCHANGE, FEDERATED_EXCHANGE, FLOWS, QUORUM, TERMINAL
 from chaos.hosts.everything.installation import VHOST
 from chaos.hosts.ledger import Reception
 from chaos.hosts.loads import streams
@@ -146,6 +146,47 @@ class _StompPublisher(clients.Worker):
             await asyncio.sleep(1 / _RATE)
 
 
+class _MqttPublisher(clients.Worker):
+    """Has a stored session and a will. Its messages are retained too."""
+
+    def __init__(self, nodes, number, ledger, flow):
+        super().__init__(nodes, number)
+        self._ledger, self._queue = ledger, flow.queue
+
+    async def connect(self, server):
+        return await mqtt.Link.connect(server, "till", will=("wills/till", b"gone"))
+
+    async def work(self, channel):
+        stream = self._ledger.open_stream(self._queue, self._queue)
+        while not self.stops:
+            if not self.pauses:
+                channel.publish(f"shop/{self._queue}/new", self._ledger.publish(stream), 1, 1, retains=True)
+                await channel.expect("PUBACK")
+                self._ledger.confirm(stream, len(stream.marks) - 1, True, 0)
+            await asyncio.sleep(1 / _RATE)
+            await channel.read()
+
+
+class _MqttConsumer(clients.Worker):
+    """Resumes the session that the flow's queue and binding are, as after a migration."""
+
+    def __init__(self, nodes, number, ledger, flow):
+        super().__init__(nodes, number)
+        self._ledger, self._queue = ledger, flow.queue
+
+    async def connect(self, server):
+        return await mqtt.Link.connect(server, TERMINAL)
+
+    async def work(self, channel):
+        reception, restarts_at = Reception(self._ledger, self._queue), time.monotonic() + random.uniform(2, 20)
+        while not self.stops and time.monotonic() < restarts_at:
+            kind, flags, body = await channel.read() or (None, 0, b"")
+            if kind == "PUBLISH":
+                packet_id, payload = mqtt.split(flags, body)
+                reception.take(0, bool(flags & 8), payload)
+                channel.send("PUBACK", packet_id)
+
+
 class _Consumer(clients.Worker):
     """Restarts after some seconds, as in a deployment, or after some messages. While it pauses, it only declares."""
 
@@ -215,7 +256,7 @@ class Applications:
         consumers, rejected = self._consumers, set()
         for number, flow in enumerate(FLOWS.values()):
             kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher,
-                    "amqp10": _Amqp10Publisher}[flow.protocol]
+                    "amqp10": _Amqp10Publisher, "mqtt": _MqttPublisher}[flow.protocol]
             self._publishers.append(kind(remote if flow.link == "in" else sites, number, self._ledger, flow))
             for each in range(max(flow.consumers, 1)):
                 consumers.append(_Consumer(remote if flow.link == "out" else sites, number + each + 1, self._ledger,
@@ -223,6 +264,8 @@ class Applications:
             if flow.consumers and flow.protocol == "amqp10":
                 consumers.append(amqp10.Consumer(sites, number, self._ledger, flow.queue, _PREFETCHES[-1], fault="unexpected"))
                 consumers[-1].vhost = VHOST
+            if flow.protocol == "mqtt":
+                consumers.append(_MqttConsumer(sites, number, self._ledger, flow))
             if not flow.consumers and flow.protocol != "stream":
                 self._late.append(consumers[-1])
         self.pause_publishers(True)

@@ -12,8 +12,6 @@ from chaos.hosts.nodes import ADMINISTRATOR
 _READS = ("List", "Show", "Check", "Print", "Wait", "Return immediately", "Count", "Find", "Answer", "Export", "Encrypt")
 EXEMPT = {
     "create_cluster": "needs a cluster that has not formed; the suite `cases` has it",
-    "delete_mqtt_session": "needs clients of MQTT; tests/mqtt has it",
-    "delete_retained_message": "needs clients of MQTT; tests/mqtt has it",
     "migrate": "needs a running RabbitMQ",
 }
 
@@ -61,6 +59,8 @@ _single("restart_stream", "events")
 _single("restart_shovel", flows.SHOVEL)
 _single("redrive", "mails.failed")
 _single("heal")
+_single("delete_mqtt_session", "till")
+_single("delete_retained_message", f"shop/mqtt-subscription-{flows.TERMINAL}qos1/new")
 
 
 @action("command", "set_log_level", "rotate_logs", "clear_auth_backend_cache", "stop_waiting")

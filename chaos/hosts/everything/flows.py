@@ -3,11 +3,10 @@
 import dataclasses
 import json
 
-from chaos.hosts.everything.installation import VHOST
+from chaos.hosts.everything.installation import EXCHANGE, VHOST
 from chaos.hosts.nodes import ADMINISTRATOR, PASSWORD
 from tests.harness.amqp import wire
 
-EXCHANGE = "shop"  # A topic exchange. The key of a queue's messages is "shop.QUEUE.new".
 SHOVEL, UPSTREAM, FEDERATED_EXCHANGE = "exports", "remote", "news"
 
 
@@ -37,6 +36,7 @@ def _dead_letters_to(queue, **arguments):
 
 
 QUORUM = _queue()
+TERMINAL = "terminal"  # The id of an MQTT client, whose session has the queue of a flow.
 FLOWS = {flow.queue: flow for flow in (
     Flow("orders", QUORUM),
     Flow("archive", QUORUM, consumers=0),
@@ -56,6 +56,7 @@ FLOWS = {flow.queue: flow for flow in (
     Flow("sensors", QUORUM, protocol="stomp"),
     Flow("quotes", QUORUM, protocol="amqp10"),
     Flow("tickets", QUORUM, consumers=0, protocol="amqp10"),
+    Flow(f"mqtt-subscription-{TERMINAL}qos1", QUORUM, protocol="mqtt"),
     Flow("exports", QUORUM, link="out"),
     Flow("news", QUORUM, link="in"),
 )}

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import threading
 
-from chaos.hosts import stream_protocol
+from chaos.hosts import mqtt, stream_protocol
 from chaos.hosts.faults import full_disk
 from chaos.hosts.network import Network
 from chaos.hosts.nodes import Cluster, Machine
@@ -16,6 +16,7 @@ from chaos.hosts.size.sizes import timeout_factor
 from tests.harness.waiting import await_that
 
 VHOST = "shop"
+EXCHANGE = "shop"  # A topic exchange. The key of a queue's messages is "shop.QUEUE.new".
 HOUR = 3600
 PROTOCOL_MAX = "warren.cluster.protocol_max"
 _OLD_PROTOCOL = 7  # The first one with a standby.
@@ -84,6 +85,7 @@ class Installation:
         self.timeout_factor = timeout_factor(sum(settings.nodes) * settings.shards)
         self.pair = Pair(folder, network, programs, {
             **full_disk.SETTINGS, stream_protocol.PLUGIN: "true", "warren.plugins.rabbitmq_stomp": "true",
+            mqtt.PLUGIN: "true", "mqtt.vhost": VHOST, "mqtt.exchange": EXCHANGE,
             "shards": settings.shards, "cluster_partition_handling": settings.partition_handling,
             "warren.cluster.timeout_factor": self.timeout_factor,
             **({PROTOCOL_MAX: _OLD_PROTOCOL} if settings.upgrades else {}),

@@ -3,7 +3,7 @@
 import itertools
 
 from chaos.hosts.tenants.hostile import FRAME_MAX, MESSAGE_MAX, VHOST, http_request, method, stream_frame, stream_request
-from tests.harness import amqp10
+from tests.harness import amqp10, mqtt
 from tests.harness.amqp import wire
 from tests.harness.amqp.wire import Value
 from tests.harness.stream_app import entry
@@ -220,6 +220,22 @@ def amqp10_filters_and_drains(tenant):
                   *[amqp10.frame(amqp10.FLOW, [0, 100_000, 50, 100_000, handle, 0, 1000, None, True, True])] * 20)
 
 
+# ---- MQTT
+
+
+def mqtt_sessions_wills_and_retained_messages(tenant):
+    for _ in range(5):
+        name = tenant.new_name()
+        peer = tenant.mqtt(name.ljust(4000, "i"), will=bytes(50_000))
+        peer.send(*(mqtt.packet("PUBLISH", mqtt.string(f"{name}/{number}") + bytes(200_000), flags=1) for number in range(10)))
+
+
+def mqtt_filters_and_unreleased_messages(tenant):
+    peer = tenant.mqtt("filters", will=b"")
+    peer.send(mqtt.packet("SUBSCRIBE", b"\0\1" + b"".join(mqtt.string(f"+/{number}/#") + b"\2" for number in range(50))))
+    peer.send(*(mqtt.packet("PUBLISH", mqtt.string("a/1") + number.to_bytes(2), flags=4) for number in range(1, 2000)), reads=False)
+
+
 # ---- STOMP and the stream protocol
 
 
@@ -269,4 +285,5 @@ ALL = (largest_messages, most_messages, headers_without_bodies, delayed_messages
        consumers_that_never_read, messages_without_an_end, transactions_without_an_end, most_channels_and_consumers,
        most_small_consumers, most_connections, largest_definitions, most_queues, slowest_policies,
        slowest_upstream_patterns, links, slowest_redrives, stomp, stomp_over_websocket, largest_stream_messages,
-       largest_stream_subscriptions, amqp10_values_and_unfinished_messages, amqp10_filters_and_drains)
+       largest_stream_subscriptions, amqp10_values_and_unfinished_messages, amqp10_filters_and_drains,
+       mqtt_sessions_wills_and_retained_messages, mqtt_filters_and_unreleased_messages)

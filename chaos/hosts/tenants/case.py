@@ -31,7 +31,7 @@ _SETTINGS = {
     "vm_memory_high_watermark.absolute": "1GiB", "max_message_size": hostile.MESSAGE_MAX,
     "warren.storage.segment_size": "20MiB",  # Messages soon leave the log, which has a fixed size.
     stream_protocol.PLUGIN: "true", "warren.plugins.rabbitmq_stream_management": "true",
-    "warren.plugins.rabbitmq_web_stomp": "true",
+    "warren.plugins.rabbitmq_web_stomp": "true", "warren.plugins.rabbitmq_mqtt": "true",
     "default_limits.vhosts.tenants.pattern": f"^{VHOST}$",
     **{f"default_limits.vhosts.tenants.{name.replace('-', '_')}": value for name, value in QUOTAS.items()},
 }

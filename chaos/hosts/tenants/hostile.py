@@ -17,7 +17,7 @@ import traceback
 
 from chaos.hosts import stream_protocol
 from chaos.hosts.stage import Failed
-from tests.harness import amqp10, stream_client
+from tests.harness import amqp10, mqtt, stream_client
 from tests.harness.amqp import wire
 
 MIB = 1 << 20
@@ -137,6 +137,14 @@ class Tenant:
         peer = self.hold(5672)
         peer.send(amqp10.log_in(USER, PASSWORD, VHOST), amqp10.begin(), reads=False)
         peer.expect(bytes([0, 0x53, amqp10.BEGIN]))
+        return peer
+
+    def mqtt(self, client_id, will):
+        """Returns a connection of version 3.1.1 with a stored session."""
+        peer = self.hold(1883)
+        texts = (client_id, "wills", will, f"{VHOST}:{USER}", PASSWORD)
+        peer.send(mqtt.packet("CONNECT", mqtt.string("MQTT") + b"\4\xf4\0\0" + b"".join(map(mqtt.string, texts))), reads=False)
+        peer.expect(b"\x20\2")
         return peer
 
     def stomp(self, over_websocket):
