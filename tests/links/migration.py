@@ -6,8 +6,9 @@ import json
 import socket
 import time
 
-from tests.harness import runner
+from tests.harness import mqtt, runner
 from tests.harness.definitions import ADMIN
+from tests.harness.ports import free_port
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues, start_rabbitmq
@@ -255,7 +256,9 @@ class RabbitMqTest(MigrationTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, ["rabbitmq_shovel"], management=True)
+        cls.mqtt_port = free_port()
+        cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, ["rabbitmq_shovel", "rabbitmq_mqtt"], management=True,
+                                 settings={"mqtt.listeners.tcp.1": f"127.0.0.1:{cls.mqtt_port}"})
 
     def setUp(self):
         self.await_api()
@@ -263,6 +266,23 @@ class RabbitMqTest(MigrationTest):
     def test_abort_returns_all_messages(self):
         self.new = self.start_node("new")
         self.check_abort()
+
+    def test_a_session_of_mqtt_moves_with_the_topics_of_its_messages(self):
+        port, topics = free_port(), ["plant/1/state", "plant/2"]
+        self.new = self.start_node("new", {"warren.plugins.rabbitmq_mqtt": "true", "mqtt.listeners.tcp.1": f"127.0.0.1:{port}"})
+        self.addCleanup(self.old.api, "DELETE", "/queues/%2F/mqtt-subscription-deviceqos1")
+        with mqtt.Client(self.mqtt_port, "device", version=4, clean=False) as device:
+            device.subscribe("plant/#")
+            device.disconnect()
+        with mqtt.Client(self.mqtt_port, version=4) as writer:
+            for topic in topics:
+                writer.publish(topic, b"old")
+        self.migrate("start")
+        with mqtt.Client(port, "device", version=4, clean=False) as device:
+            self.assertTrue(device.has_session)
+            self.assertEqual([device.receive()[3:6] for _ in topics], [(topic, b"old", 1) for topic in topics])
+        self.await_clients_gone()
+        self.migrate("abort")
 
     def test_check_names_a_stream(self):
         await_that(lambda: self.api("GET", "nodes")[0].get("enabled_plugins"), "RabbitMQ reports its plugins")

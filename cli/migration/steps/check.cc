@@ -244,9 +244,9 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
                     "that is not binary. To keep these, let consumers empty the queues first");
     } else if (protocol.starts_with("MQTT ") || protocol.starts_with("Web MQTT ")) {
       findings->Add(kDiffers, subject,
-                    "enable its plugin in Warren. Retained messages are not copied, and moved "
-                    "messages may lose their topics: "
-                    "let the clients of stored sessions empty their queues first");
+                    "enable its plugin in Warren. Retained messages are not copied. Stored "
+                    "sessions move with "
+                    "their messages, which keep their topics");
     } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ") ||
                protocol == "stream") {
       findings->Add(kWorks, subject, "enable its plugin in Warren");
