@@ -21,7 +21,6 @@ warren_library(
     group_spec.cc
     machine_kinds.cc
     group/group_stalled.cc
-    group/group_time.cc
     group/group_upkeep.cc
     shard/create_unless_led.cc
     shard/relay.cc

@@ -1,4 +1,4 @@
-// Group: when a member stands for election.
+// Group: when a member stands for election, and the time of its entries.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -107,6 +107,31 @@ void Group::RepeatEagerCampaign() {
   if (!elections_.CountEagerTick() || !IsLeaderless()) return;
   const raft::Role role = core_->role().role;
   if (role != raft::Role::kLeader && role != raft::Role::kCandidate) Step(raft::Campaign{});
+}
+
+// ---- The time of entries
+
+raft::LogTime Group::Clock() const {
+  if (base::IsPlanted<HostBug::kWallClockInLog>(bug_)) return WallTime();
+  const base::MonotonicTime now = ports_->clock().Now();
+  return lead_.clock().Read(now, ports_->ClusterTime());
+}
+
+std::optional<GroupHandle::Times> Group::ReadTimes() const {
+  // A log that is ahead of the cluster's clock by less does not count as slow.
+  constexpr uint64_t kAheadMinUs = 100'000;
+  const std::optional<raft::LogTime> cluster = ports_->ClusterTime();
+  if (!cluster) return std::nullopt;
+  const raft::LogTime log = lead_.clock().Read(ports_->clock().Now(), cluster);
+  return Times{
+      .log = log,
+      .wall = absl::UnixEpoch() + absl::Microseconds(cluster->value()) + ports_->ClockCorrection(),
+      .is_slow = log > *cluster + kAheadMinUs};
+}
+
+raft::LogTime Group::WallTime() const {
+  const int64_t now = absl::ToUnixMicros(ports_->clock().WallNow());
+  return raft::LogTime(static_cast<uint64_t>(std::max<int64_t>(now, 1)));
 }
 
 }  // namespace warren::replication
