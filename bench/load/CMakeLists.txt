@@ -6,7 +6,7 @@ warren_library(
     checker.cc
     options/command_line.cc
     consumer.cc
-    framed_socket.cc
+    sockets/framed_socket.cc
     html.cc
     options/interpret.cc
     metrics.cc
@@ -21,7 +21,7 @@ warren_library(
     sink_protocol.cc
     stats.cc
     stream_clients.cc
-    stream_connection.cc
+    sockets/stream_connection.cc
     summary.cc
     topology.cc
     worker.cc

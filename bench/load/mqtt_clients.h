@@ -14,8 +14,8 @@
 
 #include "amqp/client/confirm_window.h"
 #include "bench/load/consumer.h"
-#include "bench/load/framed_socket.h"
 #include "bench/load/producer.h"
+#include "bench/load/sockets/framed_socket.h"
 #include "protocols/mqtt/packet.h"
 
 namespace warren::load {

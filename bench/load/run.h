@@ -19,7 +19,7 @@
 #include "bench/load/options/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/sink.h"
-#include "bench/load/stream_connection.h"
+#include "bench/load/sockets/stream_connection.h"
 #include "bench/load/summary.h"
 #include "bench/load/worker.h"
 

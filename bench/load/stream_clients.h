@@ -7,7 +7,7 @@
 #include "amqp/client/confirm_window.h"
 #include "bench/load/consumer.h"
 #include "bench/load/producer.h"
-#include "bench/load/stream_connection.h"
+#include "bench/load/sockets/stream_connection.h"
 
 namespace warren::load {
 

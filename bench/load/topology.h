@@ -11,7 +11,7 @@
 #include "amqp/client/connection.h"
 #include "bench/load/options/options.h"
 #include "bench/load/plan.h"
-#include "bench/load/stream_connection.h"
+#include "bench/load/sockets/stream_connection.h"
 
 namespace warren::load {
 

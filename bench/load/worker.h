@@ -19,8 +19,8 @@
 #include "bench/load/options/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/producer.h"
+#include "bench/load/sockets/stream_connection.h"
 #include "bench/load/stats.h"
-#include "bench/load/stream_connection.h"
 
 namespace warren::load {
 

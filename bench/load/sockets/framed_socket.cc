@@ -1,4 +1,4 @@
-#include "bench/load/framed_socket.h"
+#include "bench/load/sockets/framed_socket.h"
 
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>

@@ -1,4 +1,4 @@
-#include "bench/load/stream_connection.h"
+#include "bench/load/sockets/stream_connection.h"
 
 #include <algorithm>
 #include <array>

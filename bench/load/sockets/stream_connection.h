@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 
 #include "amqp/client/options.h"
-#include "bench/load/framed_socket.h"
+#include "bench/load/sockets/framed_socket.h"
 #include "protocols/stream/codec.h"
 
 namespace warren::load {
