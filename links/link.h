@@ -87,6 +87,9 @@ struct LinkSpec {
   absl::Duration reconnect_delay = absl::Seconds(5);
   // The link is defined in the configuration file of this node, and runs only on this node.
   bool is_node_local = false;
+  // With `is_node_local`: equal for links of other nodes or clusters that do the same work. Empty
+  // if there are none.
+  std::string family{};
   bool is_paused = false;  // An operator has paused it: it is listed, but does not connect.
   uint32_t workers = 1;    // The number of links with this definition; see LinkId::worker.
   // If this text changes, a running link is restarted.

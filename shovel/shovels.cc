@@ -59,6 +59,9 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
         Translation{Translation::Role::kDestination, *to.queue, shovel.keys.edits});
   spec.reconnect_delay = absl::Seconds(shovel.keys.reconnect_delay_seconds);
   spec.is_node_local = shovel.type == kStatic;
+  ShovelData in_any_cluster = shovel;
+  in_any_cluster.cluster_id.clear();
+  spec.family = FamilyOf(in_any_cluster).value_or("");
   spec.is_paused = shovel.keys.is_paused;
   spec.workers = shovel.keys.workers;
   spec.revision = revision;

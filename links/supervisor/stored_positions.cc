@@ -114,6 +114,7 @@ std::string StoredPositions::Encode(const Record& record) {
       {"revision", record.revision},
       {"history", record.history},
       {"link_id", record.link_id},
+      {"family", record.family},
       {"vhost", record.vhost},
       {"login", record.login},
       {"servers", boost::json::array(record.servers.begin(), record.servers.end())},
@@ -148,6 +149,7 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                 .revision = static_cast<uint64_t>(number("revision").value_or(0)),
                 .history = hash("history"),
                 .link_id = hash("link_id"),
+                .family = hash("family"),
                 .vhost = hash("vhost"),
                 .login = hash("login"),
                 .state = {.stream = hash("stream"),
@@ -265,7 +267,8 @@ bool StoredPositions::HasEnded(const std::string& name, const Record& record) co
 }
 
 // For a static shovel. A node that replaces another one, or that of a promoted standby, must not
-// begin at the end. Nor must it return to where it was before the other site ran the shovel.
+// begin at the end, or where a lost site has left its source. Nor must it return to where it was
+// before the other site ran the shovel.
 const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& spec,
                                                               const Record* own) const {
   if (own != nullptr && own->history == history_) return own;
@@ -274,13 +277,15 @@ const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& sp
   for (auto each = written_.lower_bound(prefix);
        each != written_.end() && each->first.starts_with(prefix); ++each) {
     const Record& other = each->second;
-    const bool continues_best = best != nullptr && best->history != history_ &&
+    const bool is_of_family =
+        !spec.family.empty() && other.family == broker::StableHash(spec.family);
+    const bool continues_best = is_of_family && best != nullptr && best->history != history_ &&
                                 other.history != (own == nullptr ? best : own)->history &&
                                 other.state.stream == best->state.stream &&
                                 other.servers == best->servers &&
                                 OffsetOf(other.state) > OffsetOf(best->state);
     const bool is_newer =
-        own == nullptr && other.state.depends_on_time &&
+        own == nullptr && (other.state.depends_on_time || is_of_family) &&
         (best == nullptr || (best->history != history_ && other.history == history_));
     if (continues_best || is_newer) best = &other;
   }
@@ -322,6 +327,7 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
     record.life = latest == nullptr ? rng_.Next() : latest->life;
     record.history = history_;
     record.link_id = link_id;
+    record.family = broker::StableHash(spec.family);
     record.vhost = cluster::Fingerprint(VhostOfLink(spec));
     const auto written = written_.find(name);
     const Record* const earlier =

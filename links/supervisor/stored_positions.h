@@ -61,6 +61,7 @@ class StoredPositions {
     uint64_t revision = 0;
     uint64_t history = 0;
     uint64_t link_id = 0;
+    uint64_t family = 0;           // A hash of LinkSpec::family.
     uint64_t vhost = 0;            // A hash, by which a restore selects records.
     uint64_t login = 0;            // A hash of the user and of the URIs of the source.
     std::set<uint64_t> servers{};  // Hashes of host, port and virtual host.

@@ -113,6 +113,7 @@ TEST_F(StoredPositionsTest, ALinkUsesItsOwnPositionAfterAChangeOfTheLinkId) {
 
 TEST_F(StoredPositionsTest, AStaticShovelContinuesWhereTheOtherSiteWasAfterAFailover) {
   spec_.is_node_local = true;
+  spec_.family = "f";
   spec_.id.vhost = "";
   spec_.destination.uris = {base::Secret("amqp:///shop")};
   for (const auto& [node, offset] : {std::pair(&b_, 1), std::pair(&a_, 200)}) {
@@ -123,6 +124,8 @@ TEST_F(StoredPositionsTest, AStaticShovelContinuesWhereTheOtherSiteWasAfterAFail
   }
   Publish();
   EXPECT_EQ(b_.Load(spec_).state().known, At(200).known);
+  spec_.family = "to another destination";
+  EXPECT_EQ(b_.Load(spec_).state().known, At(1).known);
   const std::string vhost = "\"vhost\":" + std::to_string(cluster::Fingerprint("shop"));
   EXPECT_NE(catalog_.parameters.begin()->second.find(vhost), std::string::npos);
 }

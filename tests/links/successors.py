@@ -172,6 +172,26 @@ class StaticShovelTest(ShovelTest):
         self.publish(self.home, "stream", [LAST])
         self.assertEqual(self.bodies(far, "out"), [])
 
+    def test_repeats_what_the_standby_has_missed_after_a_failover(self):
+        far = one_node(self.enterContext, "far")
+        self.queue(far.default_client, "stream", queue_type="stream")
+        sites = self.enterContext(Sites(settings=_static(src_uri=far.uri, src_consumer_args='{"x-stream-offset":"first"}')))
+        self.home = sites.east.node
+        self.queue(self.home.client(), "out")
+        self.publish(far, "stream", [b"copied"])
+        await_that(lambda: '"offset' in self.home.ctl("list_global_parameters"), "the position is stored")
+        sites.await_copy()
+        standby = sites.west.node
+        standby.stop()
+        self.publish(far, "stream", [b"missed"])
+        self.await_positions(far, 2)
+        sites.east.kill()
+        standby.start()
+        sites.failover()
+        self.home = sites.west.node
+        self.publish(far, "stream", [LAST])
+        self.assertIn(b"missed", self.bodies(self.home, "out"))
+
     def test_repeats_nothing_when_a_change_of_its_destination_is_undone(self):
         self.home = node = one_node(self.enterContext, "one", _static())
         for name in ("out", "other"):
