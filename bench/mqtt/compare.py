@@ -60,7 +60,7 @@ def _flow(cluster, tool, scale, *arguments):
         marks.append((time.monotonic(), cluster.cpu_seconds()))
 
     summary = tool.run_during(["--uris", _uris(cluster.nodes), "-s", 100, "-b", 0, *arguments], wait)
-    rate = (summary["received"]["total"] - summary["drained"]) / summary["seconds"]
+    rate = summary["received"]["total"] / summary["seconds"]
     if not rate or summary["nacked"]["total"]:
         raise Failed(f"{summary['received']['total']} messages have arrived, and {summary['nacked']['total']} were refused")
     (begun, cpu_before), (ended, cpu) = marks
