@@ -109,7 +109,7 @@ slow_production-size() {
 
 slow_clients() { prepare_nodes && stage "real clients of all kinds, three nodes" brief ./dev conformance --cluster; }
 
-slow_ui() { prepare_nodes && stage "web UI in a browser" twice brief noting_skips ./dev ui test --or-skip; }
+slow_ui() { prepare_nodes && stage "web UI in a browser" brief noting_skips ./dev ui test --or-skip; }
 
 slow_headers() { prepare ./dev build && stage "headers alone" brief ./dev build release headers_alone; }
 

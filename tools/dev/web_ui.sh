@@ -6,6 +6,7 @@ usage: ./dev ui test [NAME]     check types and format, run the unit tests, then
                                 those whose names contain NAME, against a cluster of three nodes
        ./dev ui test --or-skip  the same. Succeeds with a message if Node.js, npm or Chromium cannot be
                                 installed
+       ./dev ui test --failed   play only the groups of stories that have failed in the previous run
        ./dev ui shots [NAME]    take screenshots of every page, or of those whose names contain NAME:
                                 build/ui/shots
        ./dev ui bench [QUEUES [CONNECTIONS]]

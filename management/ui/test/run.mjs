@@ -1,8 +1,9 @@
 // node run.mjs WARREND [NAME]: runs the user stories whose names contain NAME against a cluster of three nodes
-// under load, in Chromium. Ends with "N passed, N failed".
+// under load, in Chromium. Ends with "N passed, N failed". With --failed as NAME, runs the groups that have
+// failed in the previous run, one at a time.
 import { chromium } from "playwright-core";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PASSWORD, startCluster } from "./cluster.mjs";
@@ -18,8 +19,11 @@ const QUIET = [
   "--disable-sync",
 ];
 const PARALLEL_GROUPS = 3; // Stories mostly wait for new data, so several groups can run at the same time.
-const STEP_MAX = 20_000; // For each step of a story.
-const STORY_MAX = 180_000;
+// These limits only end a story that hangs. On a busy machine, a click can take 20 seconds.
+const STEP_MAX = 60_000;
+const STORY_MAX = 300_000;
+const FAILURES = join(process.env.RESULTS ?? "build/ui", "failed");
+const FAILED_GROUPS = join(FAILURES, "groups.json");
 
 export function findChromium() {
   if (process.env.CHROMIUM) return process.env.CHROMIUM;
@@ -71,9 +75,7 @@ async function runStory({ name, as, run }, browser, cluster) {
     await limit(STORY_MAX, run({ page, open, cluster, context, call: client(cluster.nodes[0]) }));
     if (await page.evaluate(() => window.attacked === 1)) faults.push("a name or a payload was executed");
   } catch (error) {
-    const folder = join(process.env.RESULTS ?? "build/ui", "failed");
-    mkdirSync(folder, { recursive: true });
-    const picture = join(folder, `${name.replaceAll(/\W+/g, "-")}.png`);
+    const picture = join(FAILURES, `${name.replaceAll(/\W+/g, "-")}.png`);
     await page.screenshot({ path: picture }).catch(() => {});
     const place = error.stack?.match(/stories\/\w+\.mjs:\d+/)?.[0] ?? "";
     faults.push(...error.message.split("\n").slice(0, 12), place, picture);
@@ -96,36 +98,50 @@ async function loadGroups(wanted) {
     .filter(({ stories }) => stories.length > 0);
 }
 
+// All groups, if the previous run has not come to its end.
+async function loadFailedGroups() {
+  const all = await loadGroups("");
+  if (!existsSync(FAILED_GROUPS)) return all;
+  const names = JSON.parse(readFileSync(FAILED_GROUPS, "utf8"));
+  return all.filter(({ name }) => names.includes(name));
+}
+
 // Returns the exit code.
 export async function play(cluster, wanted = "") {
   const results = [];
+  const failedGroups = new Set();
   let browser;
   let stop;
-  const runGroup = async ({ stories }) => {
+  const runGroup = async ({ name, stories }) => {
     for (const story of stories) {
       const begun = Date.now();
       const faults = await runStory(story, browser, cluster);
       const seconds = ((Date.now() - begun) / 1000).toFixed(1);
       results.push(faults.length === 0);
+      if (faults.length > 0) failedGroups.add(name);
       console.log(`${faults.length === 0 ? "ok" : "FAILED"} ${story.name} (${seconds} s)`);
       for (const fault of faults) if (fault) console.log(`  ${fault}`);
     }
   };
   try {
-    const chosen = await loadGroups(wanted);
+    const isRepeated = wanted === "--failed";
+    const chosen = await (isRepeated ? loadFailedGroups() : loadGroups(wanted));
+    rmSync(FAILURES, { recursive: true, force: true });
+    mkdirSync(FAILURES, { recursive: true });
     stop = await prepare(cluster.nodes);
     browser = await launch();
     const waiting = chosen.filter((group) => !group.isAlone);
     const runLane = async () => {
       for (let group = waiting.shift(); group; group = waiting.shift()) await runGroup(group);
     };
-    await Promise.all(Array.from({ length: PARALLEL_GROUPS }, runLane));
+    await Promise.all(Array.from({ length: isRepeated ? 1 : PARALLEL_GROUPS }, runLane));
     for (const group of chosen.filter((each) => each.isAlone)) await runGroup(group);
   } finally {
     await stop?.();
     await browser?.close();
     await cluster.stop();
   }
+  if (failedGroups.size > 0) writeFileSync(FAILED_GROUPS, JSON.stringify([...failedGroups]));
   const passed = results.filter(Boolean).length;
   console.log(`${passed} passed, ${results.length - passed} failed`);
   return passed === results.length && passed > 0 ? 0 : 1;

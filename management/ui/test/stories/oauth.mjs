@@ -1,11 +1,12 @@
 // Logins through a real OpenID provider, the npm package oidc-provider, with its own login pages.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { generateKeyPairSync } from "node:crypto";
+import { execFile } from "node:child_process";
+import { generateKeyPair } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { freePorts, Node, PASSWORD } from "../cluster.mjs";
 import { group, see, title } from "../story.mjs";
 
@@ -19,11 +20,12 @@ const CALLBACK = "js/oidc-oauth/login-callback.html";
 async function startProvider(folder, ui, { seconds = 600, secret }) {
   const [key, certificate] = [join(folder, "tls.key"), join(folder, "tls.pem")];
   const words = "req -x509 -newkey rsa:2048 -nodes -subj /CN=provider -addext subjectAltName=DNS:localhost";
-  execFileSync("openssl", [...words.split(" "), "-keyout", key, "-out", certificate], { stdio: "ignore" });
+  // Nothing here may block: the stories of other groups run in this process, with limits of time.
+  await promisify(execFile)("openssl", [...words.split(" "), "-keyout", key, "-out", certificate]);
   const server = createServer({ key: readFileSync(key), cert: readFileSync(certificate) });
   await new Promise((done) => server.listen(0, "127.0.0.1", done));
   const issuer = `https://localhost:${server.address().port}`;
-  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const { privateKey } = await promisify(generateKeyPair)("rsa", { modulusLength: 2048 });
   const { default: Provider } = await import("oidc-provider");
   const provider = new Provider(issuer, {
     clients: [
