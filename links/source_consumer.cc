@@ -386,10 +386,7 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
   const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
   if (!offset || *offset < 0 || *offset == INT64_MAX) return true;
   // If the queue only has a message from a stream, Warren ignores the position.
-  if (!options_.reads_by_offset && KeepsStreamPositions()) {
-    BeginPosition();
-    run_->memory().stream_position.OnConsume(run_->WallNow());
-  }
+  OnStreamFound();
   if (!options_.reads_by_offset) {
     if (is_probing_) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
     return true;
@@ -418,6 +415,13 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
   }
   events_.changed();
   return false;
+}
+
+// Without x-stream-offset, the definition does not say that the source is a stream.
+void SourceConsumer::OnStreamFound() {
+  if (options_.reads_by_offset || !KeepsStreamPositions()) return;
+  BeginPosition();
+  run_->memory().stream_position.OnConsume(run_->WallNow());
 }
 
 void SourceConsumer::BeginPosition() {
@@ -459,6 +463,7 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
                           std::string(report.routing_key));
   }
   if (report.code != broker::kGapReportCode) return;
+  OnStreamFound();
   const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
   const int64_t messages =
       NumberInHeader(report.properties, broker::kGapMessagesHeader).value_or(0);

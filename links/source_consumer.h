@@ -140,6 +140,7 @@ class SourceConsumer {
     return CountsReturns() && returns >= (options_.delivery_limit + 1) / 2;
   }
   NearLimit::Risk RiskOf(int64_t returns) const;
+  void OnStreamFound();
   void BeginPosition();
   bool AsksForKnownMessage() const;
   void AddPosition(amqp::Table* arguments);

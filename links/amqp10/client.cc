@@ -354,6 +354,7 @@ void Amqp10Client::OnAttach(SessionId id, const frames::Attach& attach) {
   link.is_attached = true;
   link.message_bytes_max = attach.message_bytes_max;
   if (link.receives) link.count = attach.initial_delivery_count;
+  link.gets_copies = attach.source.is_browsing;
   if (!link.is_detaching && !(link.receives ? attach.source : attach.target).value.is_null())
     listener_.OnAttached({id, found->first});
 }
@@ -426,6 +427,11 @@ void Amqp10Client::SetCredit(LinkId id, uint32_t credit, Asks asks) {
     writer.Bool(asks == Asks::kDrain);
     writer.Bool(asks == Asks::kEcho);
   });
+}
+
+bool Amqp10Client::GetsCopies(LinkId id) const {
+  const Link* const link = FindLink(id);
+  return link != nullptr && link->gets_copies;
 }
 
 uint32_t Amqp10Client::CreditOf(LinkId id) const {

@@ -107,6 +107,7 @@ class Amqp10Client {
   enum class Asks : uint8_t { kNothing, kEcho, kDrain };
   void SetCredit(LinkId id, uint32_t credit, Asks asks = Asks::kNothing);
   uint32_t CreditOf(LinkId id) const;
+  bool GetsCopies(LinkId id) const;  // The source keeps the messages, as a stream does.
   using FieldsFn = absl::FunctionRef<void(amqp10::Writer&)>;
   void Settle(SessionId id, uint32_t first, uint32_t last, FieldsFn outcome);
 
@@ -125,6 +126,7 @@ class Amqp10Client {
     bool receives = false;
     bool is_attached = false;
     bool is_detaching = false;
+    bool gets_copies = false;
     uint32_t count = 0;  // Of deliveries.
     uint32_t credit = 0;
     uint32_t most_credit = 0;  // The server may still use this much earlier credit.

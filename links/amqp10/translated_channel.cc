@@ -194,6 +194,10 @@ void TranslatedChannel::OnAttached(LinkId link) {
     client_.Send(management_->requests, 0, std::exchange(management_->unsent, {}), {});
   } else if (const auto found = consumers_.find(link.handle); found != consumers_.end()) {
     found->second.state = Consumer::State::kRunning;
+    if (context_.translation.role == Role::kSource && client_.GetsCopies(link)) {  // Of a stream.
+      Write(amqp::BasicReturn{.reply_code = broker::kGapReportCode});
+      WriteContent(amqp::Properties().Encode(), {});
+    }
     Answer(amqp::BasicConsumeOk{.consumer_tag = found->second.tag});
   }
 }

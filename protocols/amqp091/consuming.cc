@@ -40,6 +40,9 @@ void Channel::Handle(const amqp::BasicConsume& method) {
   options.arguments = *arguments;
   ResultFn<Changed> answer =
       Answer<Changed>([this, tag = options.tag, no_wait = method.nowait](Changed) {
+        const Consumer* const consumer = subscriber().Find(tag);
+        if (consumer != nullptr && consumer->options().link && consumer->options().selection)
+          OnSkipped(0, 0);  // Tells the link that it reads a stream.
         if (!no_wait) Send(amqp::BasicConsumeOk{.consumer_tag = tag});
       });
   Consume(*std::move(queue), std::move(options), std::move(answer));

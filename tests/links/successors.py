@@ -137,6 +137,27 @@ class SuccessorTest(ShovelTest):
         self.assertEqual(self.get(far.default_client, "out").body, b"backlog")
         await_that(lambda: len(positions()) == 1, positions)
 
+    def test_a_restored_shovel_skips_nothing_although_it_had_neither_an_offset_nor_a_message(self):
+        far = one_node(self.enterContext, "far")
+        self.queue(far.default_client, "in", queue_type="stream")
+        self.home = one_node(self.enterContext, "old")
+        sources = {"amqp091": {}, "amqp10": {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}}
+        for name, source in sources.items():
+            self.queue(far.default_client, name)
+            self.shovel(far.uri, far.uri, name, dest_queue=name, **source)
+            self.await_status(name, state="running")
+        backup = self.home.folder / "backup"
+        self.home.ctl("backup", backup)
+        self.home.kill()
+        self.publish(far, "in", [b"backlog"])
+        self.home = one_node(self.enterContext, "new")
+        self.home.ctl("restore", backup)
+        for name in sources:
+            self.home.ctl("resume_shovel", name)
+            self.await_status(name, state="running")
+        self.publish(far, "in", [LAST])
+        self.assertEqual({name: self.bodies(far, name) for name in sources}, {name: [b"backlog"] for name in sources})
+
 
 def _static(**keys):
     keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
