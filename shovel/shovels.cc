@@ -61,7 +61,8 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.is_node_local = shovel.type == kStatic;
   ShovelData in_any_cluster = shovel;
   in_any_cluster.cluster_id.clear();
-  spec.family = FamilyOf(in_any_cluster).value_or("");
+  if (const auto family = FamilyOf(in_any_cluster))
+    spec.family = *family + shovel.keys.source.queue.value_or("");
   spec.is_paused = shovel.keys.is_paused;
   spec.workers = shovel.keys.workers;
   spec.revision = revision;

@@ -272,24 +272,31 @@ bool StoredPositions::HasEnded(const std::string& name, const Record& record) co
 const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& spec,
                                                               const Record* own) const {
   if (own != nullptr && own->history == history_) return own;
+  const uint64_t family = broker::StableHash(spec.family);
+  // Earlier versions wrote no family.
+  const bool is_own_valid = own != nullptr && (own->family == family || own->family == 0);
+  const Record* best = is_own_valid ? own : nullptr;
+  const Record* stranger = own;  // For want of a better one.
+  const auto is_more_recent = [this](const Record& other, const Record* known) {
+    return known == nullptr || (known->history != history_ && other.history == history_);
+  };
   const std::string prefix = PrefixOfPosition(spec.id);
-  const Record* best = own;
   for (auto each = written_.lower_bound(prefix);
        each != written_.end() && each->first.starts_with(prefix); ++each) {
     const Record& other = each->second;
-    const bool is_of_family =
-        !spec.family.empty() && other.family == broker::StableHash(spec.family);
-    const bool continues_best = is_of_family && best != nullptr && best->history != history_ &&
-                                other.history != (own == nullptr ? best : own)->history &&
-                                other.state.stream == best->state.stream &&
-                                other.servers == best->servers &&
-                                OffsetOf(other.state) > OffsetOf(best->state);
-    const bool is_newer =
-        own == nullptr && (other.state.depends_on_time || is_of_family) &&
-        (best == nullptr || (best->history != history_ && other.history == history_));
-    if (continues_best || is_newer) best = &other;
+    if (spec.family.empty() || other.family != family) {
+      if (own == nullptr && other.state.depends_on_time && is_more_recent(other, stranger))
+        stranger = &other;
+      continue;
+    }
+    // A node that ran beside this one may have had a destination of its own.
+    if (is_own_valid && other.history == own->history) continue;
+    const bool is_further = best != nullptr && best->history != history_ &&
+                            other.servers == best->servers &&
+                            OffsetOf(other.state) > OffsetOf(best->state);
+    if (is_further || (!is_own_valid && is_more_recent(other, best))) best = &other;
   }
-  return best;
+  return best == nullptr ? stranger : best;
 }
 
 StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
@@ -321,13 +328,15 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
   const auto link = births_->find(WithoutNode(name));
   if (link == births_->end() || link->second > spec.birth) return;
   const Record* const latest = FindLatest(name);
-  if (latest == nullptr || latest->state != state) {
+  const uint64_t family = broker::StableHash(spec.family);
+  if (latest == nullptr || latest->state != state ||
+      (spec.is_node_local && latest->family != family)) {
     Record record = RecordFor(spec.source);
     record.state = state;
     record.life = latest == nullptr ? rng_.Next() : latest->life;
     record.history = history_;
     record.link_id = link_id;
-    record.family = broker::StableHash(spec.family);
+    record.family = family;
     record.vhost = cluster::Fingerprint(VhostOfLink(spec));
     const auto written = written_.find(name);
     const Record* const earlier =

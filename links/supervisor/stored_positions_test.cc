@@ -130,6 +130,32 @@ TEST_F(StoredPositionsTest, AStaticShovelContinuesWhereTheOtherSiteWasAfterAFail
   EXPECT_NE(catalog_.parameters.begin()->second.find(vhost), std::string::npos);
 }
 
+TEST_F(StoredPositionsTest, AStaticShovelInheritsTheLatestPositionOfItsFamily) {
+  spec_.is_node_local = true;
+  StoredPositions third(replication::NodeId(3), 7);
+  const auto write = [this](StoredPositions& node, const char* family, int64_t offset) {
+    spec_.family = family;
+    node.OnCatalog(catalog_, {spec_});
+    node.Note(spec_, At(offset), Moment::kRunning);
+    node.Note(spec_, At(offset), Moment::kStopped);
+    Write(node);
+  };
+  const auto inherited = [&] {
+    ++catalog_.history;
+    spec_.family = "f";
+    third.OnCatalog(catalog_, {spec_});
+    return third.Load(spec_).state().known->offset;
+  };
+  write(a_, "to another destination", 50);
+  write(b_, "f", 7);
+  EXPECT_EQ(inherited(), 7);
+  write(a_, "f", 5);  // Then its node has died.
+  write(b_, "f", 9);
+  EXPECT_EQ(inherited(), 9);
+  write(third, "before an edit", 100);
+  EXPECT_EQ(inherited(), 9);
+}
+
 TEST_F(StoredPositionsTest, ALostWriteIsRepeatedUnlessAnotherNodeHasWritten) {
   a_.Note(spec_, At(1), Moment::kRunning);
   EXPECT_EQ(a_.TakeWrites(now_).size(), 1U);
