@@ -463,6 +463,7 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
                           std::string(report.routing_key));
   }
   if (report.code != broker::kGapReportCode) return;
+  run_->memory().is_source_stream = KeepsStreamPositions();
   OnStreamFound();
   const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
   const int64_t messages =

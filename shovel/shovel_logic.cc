@@ -119,7 +119,8 @@ void ShovelLogic::Begin(links::LinkRun* run) {
       if (!absl::IsNotFound(found.status())) return start(found);
       run_->memory().stream_position.ForgetOffsets();
       client::QueueSpec queue = QueueOf(keys_.source);
-      if (keys_.ReadsStream() && !queue.arguments.Find("x-queue-type"))
+      if ((keys_.ReadsStream() || run_->memory().is_source_stream) &&
+          !queue.arguments.Find("x-queue-type"))
         queue.arguments.Set("x-queue-type", "stream");
       commands_->DeclareQueue(std::move(queue), std::move(start));
     });

@@ -165,6 +165,18 @@ def _static(**keys):
     return {f"warren.shovel.s.{key}": each for key, each in keys.items()}
 
 
+class StreamWithoutOffsetTest(ShovelTest):
+    def test_a_deleted_stream_is_declared_as_a_stream(self):
+        self.home = one_node(self.enterContext, "one")
+        self.queue(self.home.client(), "in", queue_type="stream")
+        self.shovel("amqp://", "amqp://")
+        self.await_status(state="running")
+        self.home.ctl("delete_queue", "in")
+        types = await_that(lambda: [row["type"] for row in self.home.rows("list_queues", "name", "type") if row["name"] == "in"],
+                           "the shovel declares its source")
+        self.assertEqual(types, ["stream"])
+
+
 class StaticShovelTest(ShovelTest):
     """Reads a stream."""
 
