@@ -36,9 +36,15 @@ class Wills::Sending final : private QueuePublisher {
   }
   void Tick() {
     if (context_.platform.now() - begun_ >= absl::Seconds(1)) waiters_.clear();
+    if (failed_.empty()) return;
+    unsent_.insert(unsent_.end(), failed_.begin(), failed_.end());
+    failed_.clear();
+    SendUnsent();
   }
 
  private:
+  static constexpr absl::Duration kRetriesLast = absl::Minutes(10);  // For an unavailable queue.
+
   void Begin() {
     const absl::StatusOr<Message> message = Message::Parse(due_.will.message);
     std::optional<Envelope> envelope = message.ok() ? Envelope::Of(message->head()) : std::nullopt;
@@ -127,9 +133,11 @@ class Wills::Sending final : private QueuePublisher {
     for (const RoutedMessage& copy : routed.copies) {
       for (const QueuePointer* const queue : copy.queues) {
         handles_.push_back(context_.platform.handles->Open(*queue));
-        unsent_.push_back({handles_.back().get(), copy.message, copy.content});
+        copies_.push_back({handles_.back().get(), PublishTicket(2 * copies_.size() + 1),
+                           copy.message, copy.content});
       }
     }
+    unsent_ = copies_;
     unanswered_ = unsent_.size();
     if (context_.quota != nullptr && context_.quota->limits_publishers()) {
       const uint64_t messages = CountAsMessages(unsent_.size(), routed.steps);
@@ -141,17 +149,20 @@ class Wills::Sending final : private QueuePublisher {
 
   void SendUnsent() {
     std::erase_if(unsent_, [this](const Copy& copy) {
-      return copy.to->Publish(this, PublishTicket(1), queue::NewMessage(copy.message),
+      return copy.to->Publish(this, copy.ticket, queue::NewMessage(copy.message),
                               base::BytesChain(copy.content));
     });
   }
   void OnRoom(QueueHandle& /*handle*/) override { SendUnsent(); }
-  void OnOutcome(QueueHandle& handle, PublishTicket /*first*/, PublishTicket /*last*/,
+  void OnOutcome(QueueHandle& handle, PublishTicket ticket, PublishTicket /*last*/,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override {
     // An exclusive queue ends with its client, and a full queue counts its own refusals.
     if (kind != replication::PublishOutcome::Kind::kConfirmed && reason == queue::Refusal::kNone &&
-        !handle.queue()->owner)
+        !handle.queue()->owner) {
+      if (context_.platform.now() - begun_ < kRetriesLast)
+        return failed_.push_back(copies_[ticket.value() / 2]);
       Report(absl::StrCat("queue '", handle.queue()->name, "' is unavailable"));
+    }
     if (--unanswered_ == 0) Finish();
   }
 
@@ -182,6 +193,7 @@ class Wills::Sending final : private QueuePublisher {
 
   struct Copy {
     QueueHandle* to = nullptr;
+    PublishTicket ticket;  // Odd, so that each has an outcome of its own. The half is its index.
     queue::NewMessage message;
     base::BytesChain content;
   };
@@ -195,7 +207,9 @@ class Wills::Sending final : private QueuePublisher {
   Message message_;  // Refers to content_.
   std::optional<AccessCache> access_;
   std::vector<std::shared_ptr<QueueHandle>> handles_;
+  std::vector<Copy> copies_;
   std::vector<Copy> unsent_;
+  std::vector<Copy> failed_;  // The next tick sends them again.
   size_t unanswered_ = 0;
   QuotaCharge unmeasured_;
   bool has_client_ = false;  // It has returned.
