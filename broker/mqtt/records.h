@@ -39,7 +39,7 @@ struct SessionRecord {
   cluster::ExclusiveOwner owner = {};  // Has no node while the client is offline.
   std::string user = {};
   uint32_t expiry_seconds = 0;
-  uint64_t left_ms = 0;    // When the client disconnected, since 1970.
+  uint64_t left_ms = 0;    // When the client disconnected, by the log clock.
   bool is_ending = false;  // Its queues are being deleted.
   std::optional<Will> will = {};
 

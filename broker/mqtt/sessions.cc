@@ -218,7 +218,7 @@ void Sessions::TrackOffline(const std::string& client_id, const SessionRecord* r
   offline.left_ms = record->left_ms;
   offline.left = !old.empty() && old.mapped().left_ms == record->left_ms
                      ? old.mapped().left
-                     : now - std::max(context_.platform.wall_now() - left, absl::ZeroDuration());
+                     : now - std::max(context_.platform.log_now() - left, absl::ZeroDuration());
   const absl::Duration wait = std::min(ExpiryOf(*record), DelayOfWill(*record));
   if (wait == absl::InfiniteDuration()) return;
   offline.due = record->is_ending ? now + kEndAgainAfter : offline.left + wait;
@@ -296,7 +296,7 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   const std::string client_id(row.key().substr(1));
   if (record.origin != context_.origin) record.will.reset();
   if (PlaceOf(record))
-    record.left_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.wall_now()));
+    record.left_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.log_now()));
   record.origin = context_.origin;
   record.owner = {};
   const absl::Duration offline_for = OfflineFor(client_id);

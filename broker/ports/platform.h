@@ -141,6 +141,8 @@ struct ClientPlatform {
   std::function<void(cluster::GroupId, QuotaCharge&&)> keep_until_measured;
   std::function<base::MonotonicTime()> now;
   std::function<absl::Time()> wall_now;
+  // The cluster's log clock. It measures ages, because the steps of wall clocks do not change it.
+  std::function<absl::Time()> log_now;
   // Must be unpredictable, because names and tokens are derived from it.
   std::function<uint64_t()> random;
   cluster::NodeId node;

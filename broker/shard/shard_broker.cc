@@ -211,6 +211,9 @@ void ShardBroker::BeginClients() {
   platform_.losses = &shared_->losses;
   platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
   platform_.wall_now = [this] { return shard_->clock().WallNow(); };
+  platform_.log_now = [this] {
+    return absl::FromUnixMicros(static_cast<int64_t>(shard_->LogNow().value()));
+  };
   platform_.registry = &clients_;
   platform_.replies = replies_.get();
   platform_.router = router_.get();

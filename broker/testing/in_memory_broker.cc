@@ -33,6 +33,7 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   platform_.latencies = &latencies_;
   platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
   platform_.wall_now = [this] { return wall_zero + now.SinceZero(); };
+  platform_.log_now = platform_.wall_now;
   platform_.registry = &registry;
   platform_.replies = &replies;
   platform_.router = &router;
