@@ -11,6 +11,11 @@
 namespace warren::broker::mqtt {
 namespace {
 
+// The flags of a session.
+constexpr uint8_t kEndingFlag = 1;
+constexpr uint8_t kDoubtFlag = 2;
+constexpr uint8_t kHistoryFlag = 4;
+
 void PutWill(const Will& will, std::string* out) {
   base::PutFixed32(out, will.delay_seconds);
   base::PutLengthPrefixed(out, will.user);
@@ -49,7 +54,9 @@ std::string SessionRecord::Encode() const {
        {owner.node.value(), owner.incarnation.value(), owner.connection, left_ms})
     base::PutVarint64(&out, each);
   base::PutFixed32(&out, expiry_seconds);
-  base::PutFixed8(&out, is_ending ? 1 : 0);
+  base::PutFixed8(&out, (is_ending ? kEndingFlag : 0) | (is_in_doubt ? kDoubtFlag : 0) |
+                            (history != 0 ? kHistoryFlag : 0));
+  if (history != 0) base::PutFixed64(&out, history);
   base::PutLengthPrefixed(&out, user);
   if (will) PutWill(*will, &out);
   return out;
@@ -63,7 +70,10 @@ SessionRecord SessionRecord::Decode(const base::Bytes& bytes) {
                                  .connection = reader.Varint64().value_or(0)}};
   record.left_ms = reader.Varint64().value_or(0);
   record.expiry_seconds = reader.Fixed32().value_or(0);
-  record.is_ending = reader.Fixed8() == 1;
+  const uint8_t flags = reader.Fixed8().value_or(0);
+  record.is_ending = (flags & kEndingFlag) != 0;
+  record.is_in_doubt = (flags & kDoubtFlag) != 0;
+  if ((flags & kHistoryFlag) != 0) record.history = reader.Fixed64().value_or(0);
   record.user = reader.LengthPrefixed().value_or("");
   if (reader.remaining() > 0) record.will = ReadWill(bytes, &reader);
   return reader.ok() ? record : SessionRecord{.expiry_seconds = kNeverExpires};

@@ -36,6 +36,9 @@ struct SessionRecord {
 
   // Identifies the stream to which it was written. Differs after a promotion or a restore.
   uint64_t origin = 0;
+  uint64_t history = 0;  // See VhostContext.
+  // Changes of the session may have been lost, so its client may know packet ids that it does not.
+  bool is_in_doubt = false;
   cluster::ExclusiveOwner owner = {};  // Has no node while the client is offline.
   std::string user = {};
   uint32_t expiry_seconds = 0;

@@ -75,6 +75,7 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   Table::Change change;
   change.Require(key, row == nullptr ? 0 : row->version());
   Claimed::Past past = claim.is_clean ? Claimed::Past::kEnded : Claimed::Past::kNone;
+  bool is_in_doubt = false;
   if (row != nullptr) {
     const SessionRecord old = SessionRecord::Decode(row->value());
     const absl::Duration offline_for = OfflineFor(claim.client_id);
@@ -82,6 +83,7 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
     const bool is_foreign = old.user != claim.user && !HasSubscriptions(context_, claim.client_id);
     const bool ends = claim.is_clean || is_foreign || offline_for >= ExpiryOf(old);
     past = ends ? Claimed::Past::kEnded : Claimed::Past::kResumed;
+    is_in_doubt = !ends && context_.IsInDoubt(old);
     if (ends) change.EraseAll(RowPrefix(kPartRow, claim.client_id));
     const bool cancels_will = !ends && old.user == claim.user && offline_for < DelayOfWill(old);
     if (old.will && old.origin == context_.origin && !cancels_will)
@@ -89,14 +91,16 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   }
   const SessionRecord record{
       .origin = context_.origin,
+      .history = context_.history,
+      .is_in_doubt = is_in_doubt,
       .owner = {context_.platform.node, context_.platform.incarnation, connection},
       .user = claim.user,
       .expiry_seconds = claim.expiry_seconds,
       .will = claim.will};
   change.Put(key, record.Encode());
-  context_.table.Write(change, [this, connection, past, done = std::move(done)](
+  context_.table.Write(change, [this, connection, past, is_in_doubt, done = std::move(done)](
                                    const absl::StatusOr<uint64_t>& written) mutable {
-    if (written.ok()) return OnTaken(connection, *written, past, std::move(done));
+    if (written.ok()) return OnTaken(connection, *written, {past, is_in_doubt}, std::move(done));
     if (absl::IsAborted(written.status()) && !locals_.at(connection).farewell)
       return TryToTake(connection, std::move(done));
     locals_.erase(connection);
@@ -105,12 +109,11 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
 }
 
 // The will of the earlier connection must not overtake the first messages of the new one.
-void Sessions::OnTaken(uint64_t connection, uint64_t version, Claimed::Past past,
+void Sessions::OnTaken(uint64_t connection, uint64_t version, Claimed claimed,
                        AnswerFn<Claimed> done) {
   Local& local = locals_.at(connection);
   local.version = version;
   local.claim.will.reset();
-  Claimed claimed{.past = past};
   const std::string prefix = RowPrefix(kPartRow, local.claim.client_id);
   const Table::Rows& rows = context_.table.rows();
   for (auto row = rows.lower_bound(std::string_view(prefix));
@@ -297,7 +300,9 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   if (record.origin != context_.origin) record.will.reset();
   if (PlaceOf(record))
     record.left_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.log_now()));
+  record.is_in_doubt = context_.IsInDoubt(record);
   record.origin = context_.origin;
+  record.history = context_.history;
   record.owner = {};
   const absl::Duration offline_for = OfflineFor(client_id);
   Table::Change change;

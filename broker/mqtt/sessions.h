@@ -62,7 +62,7 @@ class Sessions {
 
   absl::Status Admit(const Claim& claim, const Table::Row* row) const;
   void TryToTake(uint64_t connection, AnswerFn<Claimed> done);
-  void OnTaken(uint64_t connection, uint64_t version, Claimed::Past past, AnswerFn<Claimed> done);
+  void OnTaken(uint64_t connection, uint64_t version, Claimed claimed, AnswerFn<Claimed> done);
   void TryToRelease(uint64_t connection);
   absl::Duration OfflineFor(std::string_view client_id) const;
   // Returns the node under which the session is in elsewhere_.

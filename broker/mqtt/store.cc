@@ -1,5 +1,6 @@
 #include "broker/mqtt/store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/limits/vhost_quotas.h"
@@ -14,9 +15,16 @@ namespace warren::broker::mqtt {
 namespace {
 
 // It changes when streams may give the offsets of lost records to new ones.
-std::string HistoryOf(const Topology& topology) {
+uint64_t HistoryOf(const Topology& topology) {
   const cluster::GlobalParameter* const history = topology.FindGlobalParameter(kHistoryParameter);
-  return history == nullptr ? "" : history->value_json;
+  return history == nullptr ? 0 : StableHash(history->value_json);
+}
+
+// A stream that was restored after the switchover has another group.
+bool FollowsSwitchover(const Topology& topology, cluster::GroupId stream) {
+  const cluster::GlobalParameter* const history = topology.FindGlobalParameter(kHistoryParameter);
+  return history != nullptr && history->value_json.ends_with(" switchover\"") &&
+         std::ranges::count(topology.site().taken, stream, &cluster::TakenQueue::own) > 0;
 }
 
 const QueuePointer* FindState(const Topology& topology, const std::string& vhost) {
@@ -32,7 +40,6 @@ class Store::Vhost final : private Table::Listener {
   Vhost(Store* store, const QueuePointer& stream)
       : store_(*store),
         group_(stream->group),
-        history_(HistoryOf(*store->platform_->topology())),
         table_(store->platform_, stream, this, store->logger_.With({{"vhost", stream->vhost}})),
         context_{.platform = *store->platform_,
                  .vhost = stream->vhost,
@@ -41,6 +48,8 @@ class Store::Vhost final : private Table::Listener {
                               ? nullptr
                               : store->platform_->quotas->Open(stream->vhost),
                  .origin = StableHash(store->platform_->cluster, stream->group.value()),
+                 .history = HistoryOf(*store->platform_->topology()),
+                 .follows_switchover = FollowsSwitchover(*store->platform_->topology(), group_),
                  .first_series = store->platform_->random(),
                  .table = table_} {}
 
@@ -52,7 +61,7 @@ class Store::Vhost final : private Table::Listener {
   void Tick(const Topology& topology, const Duties& duties) {
     const QueuePointer* const stream = FindState(topology, context_.vhost);
     if (stream == nullptr || (*stream)->group != group_ || (*stream)->copy_of ||
-        HistoryOf(topology) != history_)
+        HistoryOf(topology) != context_.history)
       return table_.End(absl::UnavailableError("the state of MQTT was deleted or replaced"));
     table_.Tick(is_ready_ && duties.is_in_charge);
     // A restore may not have added the queues of sessions and of wills yet.
@@ -84,7 +93,6 @@ class Store::Vhost final : private Table::Listener {
 
   Store& store_;
   const cluster::GroupId group_;
-  const std::string history_;
   Table table_;
   VhostContext context_;
   QuotaCharge memory_ = ChargeMemory(context_.quota);

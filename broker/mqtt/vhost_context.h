@@ -28,6 +28,11 @@ struct VhostContext {
     return StampOfPosition(absl::StrCat("mqtt-", absl::Hex(series)), version, ProducerOwner());
   }
 
+  bool IsInDoubt(const SessionRecord& record) const {
+    return record.is_in_doubt ||
+           (!follows_switchover && (record.origin != origin || record.history != history));
+  }
+
   QueuePointer FindQueue(std::string_view name) const {
     const VhostView* const view = platform.topology()->FindVhost(vhost);
     const QueuePointer* const queue = view == nullptr ? nullptr : view->FindQueue(name);
@@ -39,6 +44,8 @@ struct VhostContext {
   const base::Logger logger;
   const std::shared_ptr<VhostQuota> quota;  // May be null.
   const uint64_t origin;                    // See SessionRecord.
+  const uint64_t history;         // Changes when the stream may have lost its latest records.
+  const bool follows_switchover;  // The latest change of both has lost nothing.
   const uint64_t first_series;
   Table& table;
   Duties duties = {};

@@ -32,6 +32,7 @@ class Receiver {
     uint16_t id = 0;
     uint8_t qos = 0;
     bool retains = false;
+    bool is_repeated = false;
   };
   explicit Receiver(MqttSession* session) : session_(*session) {}
 

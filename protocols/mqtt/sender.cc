@@ -148,6 +148,9 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
       return false;
     if (id == 0) id = NextFreeId();
   }
+  // The client would drop the message if it still has this id from a lost exchange.
+  if (qos == 2 && !was_begun && session_.is_in_doubt())
+    session_.connection().SendAcknowledgement(Type::kPubrel, id);
   if (!Write(chosen, *message, received.topic, id)) return true;
   if (qos == 0) {
     Settle(outgoing.tag, queue::Verdict::kSettle);

@@ -152,6 +152,7 @@ void MqttSession::OnTaken(Claimed claimed) {
         claimed.past == Claimed::Past::kResumed ||
         (claimed.past == Claimed::Past::kNone && (is_stored_queue(0) || is_stored_queue(1)));
     if (!resumes) return DeleteOldQueues(0);
+    is_in_doubt_ = claimed.is_in_doubt;
     Resume(claimed.parts);
   });
 }
@@ -304,7 +305,10 @@ void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
   Published message = Published::From(
       packet, body.Slice(body.size() - packet.payload.size()), publisher_hash_,
       packet.properties.bytes.empty() ? absl::Time() : connection_.platform().wall_now());
-  const Receiver::Flags flags{.id = packet.id, .qos = packet.qos, .retains = packet.retains};
+  const Receiver::Flags flags{.id = packet.id,
+                              .qos = packet.qos,
+                              .retains = packet.retains,
+                              .is_repeated = (first & 8) != 0};
   // The publisher checks the other messages. It comes after the store, and has only a short key.
   if (!packet.retains && packet.qos < 2 && ShortKey(message.key).size() == message.key.size())
     return receiver_.Receive(flags, std::move(message), std::nullopt);

@@ -38,6 +38,7 @@ class MqttSession final : public ClientChannel {
   // ---- For its parts
   Connection& connection() const { return connection_; }
   bool is_stored() const { return connection_.terms().expiry_seconds > 0; }
+  bool is_in_doubt() const { return is_in_doubt_; }            // See SessionRecord.
   uint64_t publisher_hash() const { return publisher_hash_; }  // See Envelope::publisher.
   const Subscriptions& subscriptions() const { return subscriptions_; }
   Store& store() const { return *connection_.platform().mqtt; }
@@ -120,6 +121,7 @@ class MqttSession final : public ClientChannel {
   bool has_claimed_ = false;
   bool may_configure_ = false;  // The queues of the session.
   bool is_present_ = false;     // As CONNACK reports it.
+  bool is_in_doubt_ = false;
   bool is_busy_ = false;
   bool is_disconnecting_ = false;
 };

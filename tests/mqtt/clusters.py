@@ -160,13 +160,13 @@ class TwoSites(MqttTest):
         sites = Sites(settings=QUORUM)
         with_mqtt(*sites.nodes)
         self.enterContext(sites)
-        self.subscriber(sites.east.node, "t/#", "device", **STORED).disconnect()
+        self.subscriber(sites.east.node, "t/#", "device", 2, **STORED).disconnect()
         for name in ("a", "b"):
-            self.connect(sites.active.node).publish(f"t/{name}", name.encode(), retain=True)
+            self.connect(sites.active.node).publish(f"t/{name}", name.encode(), 2, retain=True)
             sites.await_copy()
             sites.switchover()
         client = self.connect(sites.east.node, "device", **STORED)
-        self.assertEqual([client.receive().payload for _ in "ab"], [b"a", b"b"])
+        self.assertEqual([client.next().payload for _ in "ab"], [b"a", b"b"])
         self.assertEqual([row["topic"] for row in sites.east.node.rows("list_retained_messages")], ["t/a", "t/b"])
 
 

@@ -1,5 +1,6 @@
 """MQTT on one node."""
 
+import itertools
 import json
 import tempfile
 
@@ -363,6 +364,28 @@ class OneNode(MqttTest):
         client.publish("t/end", b"end")
         self.assertEqual(payloads(client.receive_until(b"end")), [b"kept"])
         self.assertEqual(self.subscriber(other, "t/a").receive().payload, b"kept")
+
+    def test_packet_ids_from_after_a_backup_lose_no_message_after_its_restore(self):
+        with_mqtt(old := Node(), new := Node())
+        self.enterContext(old)
+        reader, writer = self.subscriber(old, "t", "reader", 2, **STORED), self.connect(old, "writer", **STORED)
+        writer.send(writer.encode_publish("t", b"on", 2, packet_id=1))
+        writer.expect("PUBREC")
+        reader.receive()
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        old.ctl("backup", backup)
+        writer.acknowledge("PUBREL", 1)
+        writer.expect("PUBCOMP")
+        writer.publish("t", b"off", 2, packet_id=2)
+        held = reader.next().id
+        old.kill()
+
+        self.enterContext(new).ctl("restore", backup)
+        self.connect(new, "writer", **STORED).publish("t", b"on", 2, packet_id=1)
+        self.connect(new).publish("t", b"end")
+        reader = self.connect(new, "reader", **STORED)
+        before_end = itertools.takewhile(lambda each: each.payload != b"end", iter(reader.next, mqtt.Packet("CLOSED")))
+        self.assertEqual([(each.type, each.payload) for each in before_end if each.id == held], [("PUBREL", None), ("PUBLISH", b"on")])
 
     def test_a_restore_does_not_append_to_the_state(self):
         node, backup = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
