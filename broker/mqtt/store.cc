@@ -217,8 +217,14 @@ void Store::Run(std::string vhost, AnswerFn<Result> done, Fn fn, IfMissing if_mi
 void Store::Take(std::string vhost, Claim claim, AnswerFn<Claimed> done) {
   Run(
       std::move(vhost), std::move(done),
-      [claim = std::move(claim)](Vhost& state, AnswerFn<Claimed> answer) mutable {
-        state.sessions().Take(std::move(claim), std::move(answer));
+      [this, claim = std::move(claim)](Vhost& state, AnswerFn<Claimed> answer) mutable {
+        state.sessions().Take(std::move(claim),
+                              [this, begun = platform_->now(), answer = std::move(answer)](
+                                  absl::StatusOr<Claimed> claimed) mutable {
+                                if (claimed.ok())
+                                  ms_to_take_ = absl::ToInt64Milliseconds(platform_->now() - begun);
+                                answer(std::move(claimed));
+                              });
       },
       IfMissing::kDeclare);
 }

@@ -32,6 +32,8 @@ class Store {
   void CloseAll();                  // Evicts all clients. A request or a tick opens a table again.
   void Stop();                      // The same, for good. Needed only if is_used().
   bool is_used() const { return is_used_; }
+  // How long the latest successful Take() has taken, even if its client has not waited.
+  absl::Duration time_to_take() const { return absl::Milliseconds(ms_to_take_.load()); }
 
   // ---- For connections. See Sessions and Retained.
 
@@ -70,6 +72,7 @@ class Store {
   std::map<std::string, std::vector<Task>> waiting_;  // For a stream or a table, by vhost.
   std::optional<uint64_t> searched_version_;          // Of the topology.
   std::atomic<bool> is_used_ = false;
+  std::atomic<int64_t> ms_to_take_ = 0;
   bool is_stopped_ = false;
 };
 

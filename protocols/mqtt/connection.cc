@@ -20,8 +20,8 @@ namespace {
 // counted.
 constexpr size_t kKeptPacketBytesMax = 4096;
 constexpr size_t kClientIdBytesMax = 4096;  // Each change of the session's state has it twice.
-// For each step before CONNACK. The state continues to load, so the next attempt has a better
-// chance.
+// For each step before CONNACK, on a fast cluster. The state continues to load, and a late claim
+// makes the limit longer, so the next attempt has a better chance.
 constexpr absl::Duration kOpeningStepTimeout = absl::Seconds(10);
 
 uint8_t ReturnCodeOfVersion3(Reason reason) {
@@ -278,7 +278,8 @@ void Connection::Enter(const std::string& vhost, base::Bytes body, const Connect
 }
 
 void Connection::OnOpeningStep() {
-  if (!is_accepted_) SetTimer(platform().now() + kOpeningStepTimeout);
+  if (!is_accepted_)
+    SetTimer(platform().now() + kOpeningStepTimeout + 3 * platform().mqtt->time_to_take());
 }
 
 void Connection::OnTimer(base::MonotonicTime /*now*/) {

@@ -1,0 +1,73 @@
+#include "protocols/mqtt/connection.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+
+#include "broker/testing/mqtt_broker.h"
+
+namespace warren::broker::mqtt {
+namespace {
+
+// The state of MQTT is slow.
+class MqttConnectionTest : public ::testing::Test {
+ protected:
+  MqttConnectionTest() { EXPECT_EQ(ConnackOf(Open("first")), Reason::kSuccess); }
+  ~MqttConnectionTest() override {
+    for (auto& each : connections_) broker_.Disconnect(std::move(each), "gone");
+    broker_.Run();
+  }
+
+  void Send(Connection* connection, const std::string& packet) {
+    EXPECT_EQ(connection->OnBytes(base::Bytes::Copy(packet)).consumed, packet.size());
+    broker_.Run();
+  }
+  Connection* Open(const std::string& client_id) {
+    connections_.push_back(broker_.Connect<Connection>(Peer(), "MQTT", &config_, [] {}));
+    PacketWriter connect(Type::kConnect);
+    connect.Text("MQTT").Byte(5).Byte(2).Short(0).WithProperties(Version::k5).Text(client_id);
+    Send(connections_.back().get(), connect.Finish());
+    return connections_.back().get();
+  }
+  static std::optional<Reason> ConnackOf(Connection* connection) {
+    base::BytesChain chain;
+    connection->TakeOutput(&chain, SIZE_MAX);
+    if (chain.empty()) return std::nullopt;
+    const base::Bytes output = chain.Flatten();
+    return static_cast<Reason>(output.view().at(FixedHeader::Parse(output.view()).size + 1));
+  }
+
+  void HoldChanges() { broker_.stream->readers.front()->is_paused = true; }
+  void ApplyChanges() {
+    broker_.stream->readers.front()->is_paused = false;
+    broker_.stream->Answer();
+    broker_.Run();
+  }
+  std::optional<Reason> ConnectWhileAChangeTakes(absl::Duration time) {
+    HoldChanges();
+    Connection* const connection = Open("device");
+    broker_.Pass(time);
+    connection->OnDeadline(broker_.platform().now());
+    broker_.Run();
+    ApplyChanges();
+    return ConnackOf(connection);
+  }
+
+  Config config_;
+  testing::MqttBroker broker_;
+  std::vector<std::unique_ptr<Connection>> connections_;
+};
+
+TEST_F(MqttConnectionTest, TheSecondAttemptWaitsLongEnough) {
+  EXPECT_EQ(ConnectWhileAChangeTakes(absl::Seconds(25)), Reason::kUnavailable);
+  EXPECT_EQ(ConnectWhileAChangeTakes(absl::Seconds(25)), Reason::kSuccess);
+  EXPECT_EQ(ConnectWhileAChangeTakes(absl::ZeroDuration()), Reason::kSuccess);
+  EXPECT_EQ(ConnectWhileAChangeTakes(absl::Seconds(11)), Reason::kUnavailable);
+}
+
+}  // namespace
+}  // namespace warren::broker::mqtt
