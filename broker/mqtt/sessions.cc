@@ -38,10 +38,6 @@ bool HasSubscriptions(const VhostContext& context, std::string_view client_id) {
          HasShares(context, client_id);
 }
 
-absl::Status NotTheOwner() {
-  return absl::AbortedError("the connection no longer owns its session");
-}
-
 }  // namespace
 
 // ---- The connections of this node
@@ -152,18 +148,24 @@ void Sessions::TryToRelease(uint64_t connection) {
   });
 }
 
+absl::Status Sessions::RequireOwner(uint64_t connection, Table::Change* change) const {
+  const auto local = locals_.find(connection);
+  if (local == locals_.end())
+    return absl::AbortedError("the connection no longer owns its session");
+  change->Require(RowKey(kSessionRow, local->second.claim.client_id), local->second.version);
+  return absl::OkStatus();
+}
+
 void Sessions::SetPart(uint64_t connection, const std::string& name,
                        const std::optional<std::string>& value,
                        AnswerFn<queue::ProducerStamp> done) {
-  const auto local = locals_.find(connection);
-  if (local == locals_.end()) return done(NotTheOwner());
+  Table::Change change;
+  if (const absl::Status status = RequireOwner(connection, &change); !status.ok())
+    return done(status);
   if (value && context_.quota != nullptr && context_.quota->IsFarBeyondMemory())
     return done(absl::ResourceExhaustedError(context_.quota->WhyStopped(Quota::kMemoryBytes)));
-  const std::string& client_id = local->second.claim.client_id;
-  const std::string key = RowPrefix(kPartRow, client_id) + name;
+  const std::string key = RowPrefix(kPartRow, locals_.at(connection).claim.client_id) + name;
   const uint64_t series = context_.Series();
-  Table::Change change;
-  change.Require(RowKey(kSessionRow, client_id), local->second.version);
   std::string stored;
   base::PutFixed64(&stored, series);
   value ? change.Put(key, stored + *value) : change.Erase(key);
@@ -319,8 +321,8 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
       if (queue != nullptr && !queue->owner) queues.push_back(std::move(queue));
     }
   }
-  record.is_ending&& queues.empty() ? change.Erase(row.key())
-                                    : change.Put(row.key(), record.Encode());
+  const bool is_erased = record.is_ending && queues.empty();
+  is_erased ? change.Erase(row.key()) : change.Put(row.key(), record.Encode());
   context_.table.Write(
       change, [this, client_id, queues = std::move(queues),
                done = std::move(done)](const absl::StatusOr<uint64_t>& written) mutable {

@@ -33,7 +33,9 @@ class Sessions {
   // Release() must follow, also after an error and before the answer.
   void Take(Claim claim, AnswerFn<Claimed> done);
   void Release(uint64_t connection, const Farewell& farewell);
-  // Without a value, erases the part. Returns ABORTED if the connection no longer owns its session.
+  // These two return ABORTED if the connection no longer owns its session.
+  absl::Status RequireOwner(uint64_t connection, Table::Change* change) const;
+  // Without a value, erases the part.
   void SetPart(uint64_t connection, const std::string& name,
                const std::optional<std::string>& value, AnswerFn<queue::ProducerStamp> done);
   void EvictAll();

@@ -244,12 +244,15 @@ void Store::SetPart(std::string vhost, uint64_t connection, std::string name,
       });
 }
 
-void Store::Retain(std::string vhost, base::Bytes message, AnswerFn<Done> done) {
+void Store::Retain(std::string vhost, uint64_t connection, base::Bytes message,
+                   AnswerFn<Done> done) {
   Run(std::move(vhost), std::move(done),
-      [message = std::move(message)](Vhost& state, AnswerFn<Done> answer) {
+      [connection, message = std::move(message)](Vhost& state, AnswerFn<Done> answer) {
         Table::Change change;
-        if (const absl::Status status = state.retained().Put(message, &change); !status.ok())
-          return answer(status);
+        // A late message must not replace those of the client's next connection.
+        absl::Status status = state.sessions().RequireOwner(connection, &change);
+        if (status.ok()) status = state.retained().Put(message, &change);
+        if (!status.ok()) return answer(status);
         state.table().Write(change, Answering(std::move(answer)));
       });
 }

@@ -41,7 +41,7 @@ class Store {
   void Release(std::string vhost, uint64_t connection, Farewell farewell);
   void SetPart(std::string vhost, uint64_t connection, std::string name,
                std::optional<std::string> value, AnswerFn<queue::ProducerStamp> done);
-  void Retain(std::string vhost, base::Bytes message, AnswerFn<Done> done);
+  void Retain(std::string vhost, uint64_t connection, base::Bytes message, AnswerFn<Done> done);
   // Waits for all changes that were complete before this call. Returns the version for a Scan.
   void CatchUp(std::string vhost, AnswerFn<uint64_t> done);
   void Read(std::string vhost, Scan scan, AnswerFn<Page> done);  // An empty filter matches all.

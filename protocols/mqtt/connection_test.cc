@@ -69,5 +69,23 @@ TEST_F(MqttConnectionTest, TheSecondAttemptWaitsLongEnough) {
   EXPECT_EQ(ConnectWhileAChangeTakes(absl::Seconds(11)), Reason::kUnavailable);
 }
 
+TEST_F(MqttConnectionTest, AConnectionRetainsNothingAfterItsTakeover) {
+  Connection* const old = Open("device");
+  const auto retain = [&](const char* topic) {
+    Send(old,
+         PacketWriter(Type::kPublish, 1).Text(topic).WithProperties(Version::k5).Finish(1) + "x");
+  };
+  retain("in time");
+  HoldChanges();
+  Open("device");
+  retain("late");
+  ApplyChanges();
+  size_t retained = 0;
+  broker_.store.Read(
+      "/", {}, [&retained](const absl::StatusOr<Page>& page) { retained = page->messages.size(); });
+  broker_.Run();
+  EXPECT_EQ(retained, 1U);
+}
+
 }  // namespace
 }  // namespace warren::broker::mqtt

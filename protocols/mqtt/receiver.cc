@@ -118,7 +118,8 @@ void Receiver::Retain(Incoming* incoming) {
     Continue();
   };
   session_.store().Retain(
-      connection.vhost(), incoming->message.Encode(connection.mqtt_config().exchange),
+      connection.vhost(), connection.id(),
+      incoming->message.Encode(connection.mqtt_config().exchange),
       OnShard<absl::StatusOr<Done>>(connection.platform(), session_.Guard(on_stored)));
 }
 
