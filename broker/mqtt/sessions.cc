@@ -201,7 +201,8 @@ void Sessions::OnSessionChanged(const Table::Row* before, const Table::Row* afte
       elsewhere_[*place].erase(client_id);
     const auto local = locals_.find(old.owner.connection);
     if (local != locals_.end() && local->second.version == before->version()) {
-      local->second.claim.evicted(now.is_connected() ? Eviction::kTakenOver : Eviction::kEnded);
+      if (!base::IsPlanted<PlantedBug::kMqttOldOwnerStays>(context_.platform.config->planted_bug))
+        local->second.claim.evicted(now.is_connected() ? Eviction::kTakenOver : Eviction::kEnded);
       locals_.erase(local);
     }
   }
@@ -309,8 +310,11 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   const absl::Duration offline_for = OfflineFor(client_id);
   Table::Change change;
   change.Require(row.key(), row.version());
-  if (offline_for >= DelayOfWill(record))
-    wills_.MakeDue(client_id, row.version(), *std::exchange(record.will, std::nullopt), &change);
+  if (offline_for >= DelayOfWill(record)) {
+    wills_.MakeDue(client_id, row.version(), *record.will, &change);
+    if (!base::IsPlanted<PlantedBug::kMqttWillStays>(context_.platform.config->planted_bug))
+      record.will.reset();
+  }
   record.is_ending = offline_for >= ExpiryOf(record);
   // The queues are chosen before the change, so none belongs to a later session.
   std::vector<QueuePointer> queues;

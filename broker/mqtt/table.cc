@@ -287,6 +287,9 @@ void Table::ReadChange(base::Reader* record) {
   const std::optional<uint64_t> ticket = record->Fixed64();
   if (!ticket) return;
   if (loading_) return static_cast<void>(loading_->emplace_back(next_, record->rest()));
+  if (base::IsPlanted<PlantedBug::kMqttRetainedIsLocal>(platform_.config->planted_bug) && !is_own &&
+      record->rest().find("retained/") != std::string_view::npos)
+    return;
   const bool is_applied = Apply(record->rest(), next_);
   if (!is_own) return;
   FailWrites(0, *ticket - 1, NoAnswer());  // The stream has lost them.

@@ -23,6 +23,11 @@ enum class PlantedBug : uint8_t {
   kWindowIgnoredByParts,    // AMQP 1.0: only the first frame of a message waits for the window.
   kEmptyQueueKeepsDrain,    // AMQP 1.0: a drain is answered only when its credit is used up.
   kRefusedIsAccepted,       // AMQP 1.0: a message that a queue has not stored is `accepted`.
+  kMqttOldOwnerStays,       // A takeover does not disconnect the earlier client.
+  kMqttWillStays,           // A session keeps its will after sending it.
+  kMqttAnswersEarly,        // PUBACK and PUBREC do not wait for the queues.
+  kMqttRepetitionIsNew,     // A resumed session forgets the packet ids of its client.
+  kMqttRetainedIsLocal,     // A node ignores the messages that other nodes retain.
   kStreamConfirmedEarly,    // A stream's leader confirms a batch before it is committed.
   kStreamRetryStoredTwice,  // A new leader of a stream does not know the batches of the old one.
   kStreamOffsetsReused,     // A new leader of a stream begins at the offset of the last chunk.
@@ -36,7 +41,7 @@ enum class PlantedBug : uint8_t {
   kSlowerWithAge,        // Each of these checks blocks its shard 3 ms longer than the one before.
 };
 // The bugs that the simulator must find.
-inline constexpr std::array<std::string_view, 17> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 22> kPlantedBugNames = {
     "none",
     "binding-lost-in-failover",
     "confirm-before-all-queues",
@@ -49,6 +54,11 @@ inline constexpr std::array<std::string_view, 17> kPlantedBugNames = {
     "window-ignored-by-parts",
     "empty-queue-keeps-drain",
     "refused-is-accepted",
+    "mqtt-old-owner-stays",
+    "mqtt-will-stays",
+    "mqtt-answers-early",
+    "mqtt-repetition-is-new",
+    "mqtt-retained-is-local",
     "stream-confirmed-early",
     "stream-retry-stored-twice",
     "stream-offsets-reused",

@@ -26,6 +26,7 @@ warren_library(
     warren::late_backend
     warren::amqp091 warren::amqp10_protocol warren::links_amqp10 warren::broker
     warren::catalog
+    warren::mqtt warren::mqtt_sim
     warren::node_sim
     warren::partitions
     warren::queue

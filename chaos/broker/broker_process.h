@@ -75,7 +75,7 @@ class BrokerProcess final : public replication::ShardedNode {
 
   // ---- For clients. Sent bytes arrive after a delay, in order.
 
-  enum class Speaks : bool { kAmqp091, kAmqp10 };
+  enum class Speaks : uint8_t { kAmqp091, kAmqp10, kMqtt };
   SocketId Connect(ClientHandle client, Speaks speaks = Speaks::kAmqp091);
   void Send(SocketId socket, std::string bytes);
   void Disconnect(SocketId socket);

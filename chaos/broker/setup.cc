@@ -138,6 +138,7 @@ BrokerSetup DrawSetup(uint64_t seed) {
   }
   setup.has_mirrors = rng.OneIn(2);
   setup.has_amqp10 = rng.OneIn(3);
+  setup.has_mqtt = rng.OneIn(3);
   return setup;
 }
 
@@ -153,6 +154,7 @@ std::string Describe(const BrokerSetup& setup) {
   if (setup.drift_ppm_max != 0) text += " clocks drift,";
   if (setup.move_every != Duration(0)) text += " queues move,";
   if (setup.has_amqp10) text += " clients of AMQP 1.0,";
+  if (setup.has_mqtt) text += " clients of MQTT,";
   if (setup.has_mirrors) text += " mirrors and types change,";
   fmt::format_to(std::back_inserter(text), " for {} ms\n", setup.chaos.count() / 1000);
   return text;

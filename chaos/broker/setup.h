@@ -11,6 +11,7 @@
 #include "chaos/nodes/faults.h"
 #include "chaos/nodes/setup.h"
 #include "cluster/partitions/policy.h"
+#include "protocols/mqtt/config.h"
 #include "replication/session/queue_replica.h"
 
 namespace warren::broker_sim {
@@ -30,6 +31,8 @@ struct BrokerSetup : node_sim::NodeSetup {
   replication::QueueReplicaConfig queues;
   broker::BrokerConfig broker;  // The same for all nodes, except for their names.
 
+  broker::mqtt::Config mqtt = {.durable_queue_type = cluster::QueueType::kQuorum};
+
   cluster::PartitionPolicy partitions;  // cluster_partition_handling.
 
   Duration client_delay_max = Milliseconds(2);  // Network delay between a client and its node.
@@ -42,6 +45,7 @@ struct BrokerSetup : node_sim::NodeSetup {
   Duration move_every{0};        // Mean interval at which an operator moves a queue; 0: never.
   bool has_mirrors = false;      // See MirrorOperator.
   bool has_amqp10 = false;       // See Amqp10User.
+  bool has_mqtt = false;         // See mqtt_sim::Devices.
   Duration chaos = Seconds(10);  // Duration of the phase with faults.
 
   // Whether node_sim::kFrailNode may lose synced data. It must not have a queue's only replica

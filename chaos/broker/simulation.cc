@@ -1,7 +1,10 @@
 #include "chaos/broker/simulation.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "chaos/broker/amqp10_user.h"
 #include "chaos/broker/ending.h"
@@ -40,13 +43,65 @@ bool AwaitBalances(World& world) {
                      [&] { return std::ranges::all_of(world.nodes(), has_raised); });
 }
 
+class DeviceSocket final : public mqtt_sim::Socket, private ClientEnd {
+ public:
+  DeviceSocket(const std::shared_ptr<BrokerProcess>& process, Events events)
+      : process_(process),
+        events_(std::move(events)),
+        id_(process->Connect(handle_, BrokerProcess::Speaks::kMqtt)) {}
+  ~DeviceSocket() override {
+    *handle_ = nullptr;
+    if (const auto process = process_.lock()) process->Disconnect(id_);
+  }
+  void Send(std::string bytes) override {
+    if (const auto process = process_.lock()) process->Send(id_, std::move(bytes));
+  }
+
+ private:
+  // The callbacks may destroy this object, so they are copied.
+  void OnBytes(std::string_view bytes) override { Events(events_).on_bytes(bytes); }
+  void OnClosed() override { Events(events_).on_closed(); }
+
+  const std::weak_ptr<BrokerProcess> process_;
+  const Events events_;
+  const ClientHandle handle_ = std::make_shared<ClientEnd*>(static_cast<ClientEnd*>(this));
+  const SocketId id_;
+};
+
+// Requires: the faults have ended.
+void AwaitDevices(World& world, mqtt_sim::Devices& devices) {
+  node_sim::Timeline& timeline = world.timeline();
+  const Time end = timeline.now() + Seconds(45);
+  while (const auto missing = devices.FindMissing(StoresOf(world))) {
+    if (timeline.now() >= end) timeline.Violated(missing->rule, missing->details);
+    if (!timeline.Run(Milliseconds(50))) return;
+  }
+}
+
 }  // namespace
+
+std::unique_ptr<mqtt_sim::Socket> ConnectDevice(const World& world, base::Rng& rng,
+                                                mqtt_sim::Socket::Events events) {
+  const std::shared_ptr<BrokerProcess> process =
+      world.admits_users() ? world.AnyReady(rng) : nullptr;
+  return process == nullptr ? nullptr : std::make_unique<DeviceSocket>(process, std::move(events));
+}
+
+std::vector<broker::mqtt::Store*> StoresOf(const World& world) {
+  std::vector<broker::mqtt::Store*> stores;
+  for (const auto& node : world.nodes()) {
+    const std::shared_ptr<BrokerProcess> process = world.ProcessOn(node->id());
+    if (process != nullptr && process->IsReady()) stores.push_back(&process->core().shared().mqtt);
+  }
+  return stores;
+}
 
 seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   node_sim::Timeline& timeline = world.timeline();
   MirrorOperator mirrors(&world);
   seed_runs::Tally amqp10;
+  std::optional<mqtt_sim::Devices> devices;
   if (world.Prepare() && AwaitBalances(world) && (!setup.has_mirrors || mirrors.Start())) {
     world.StartUsers();
     // Without a majority, a node can have another queue of the same name.
@@ -57,17 +112,25 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
       if (setup.has_amqp10)
         world.Add(std::make_unique<Amqp10User>(&world, world.users().size(), queue, &amqp10));
     }
+    if (setup.has_mqtt) {
+      devices.emplace(&timeline, std::bind_front(ConnectDevice, std::cref(world)),
+                      mqtt_sim::Devices::Wills::kMustArrive);
+      world.Await("ClientsAreAnswered", [&devices] { return devices->is_subscribed(); });
+    }
     timeline.Run(Seconds(1));
     world.StartFaults();
     timeline.Run(setup.chaos);
     mirrors.StopChanging();
+    if (devices) devices->Finish();
     if (timeline.verdict().IsClean()) Ending(&world).Run();
+    if (devices && timeline.verdict().IsClean()) AwaitDevices(world, *devices);
     if (setup.has_mirrors && timeline.verdict().IsClean()) mirrors.CheckLossOfANode();
     if (setup.has_mirrors && timeline.verdict().IsClean()) Ending(&world).Run();
     if (timeline.verdict().IsClean()) Ending(&world).CheckBalances();
   }
   seed_runs::SeedResult result = ResultOf(world);
   result.tally.Add(amqp10);
+  if (devices) result.tally.Add(devices->tally());
   result.tally.Add("mirror_policy_changes", mirrors.policy_changes(), "commands");
   result.tally.Add("type_changes", mirrors.type_changes(), "commands");
   return result;

@@ -358,6 +358,26 @@ TEST(BrokerSimTest, FindsThePlantedBugsOfAmqp10) {
   }
 }
 
+// `./dev sim broker --planted` also has the two that need faults.
+TEST(BrokerSimTest, FindsPlantedBugsOfMqtt) {
+  using broker::PlantedBug;
+  for (const auto& [bug, rule] : {std::pair(PlantedBug::kMqttOldOwnerStays, "OneOwnerForEachId"),
+                                  {PlantedBug::kMqttWillStays, "WillsArriveOnce"},
+                                  {PlantedBug::kMqttRetainedIsLocal, "RetainedMessagesAgree"}}) {
+    std::optional<seed_runs::Violation> violation;
+    for (uint64_t seed = 1; seed <= 10 && !violation; ++seed) {
+      BrokerSetup setup = DrawSetup(seed);
+      setup.every = {};
+      setup.chaos = Seconds(3);
+      setup.has_mirrors = setup.has_amqp10 = false;
+      setup.has_mqtt = true;
+      setup.broker.planted_bug = bug;
+      violation = Simulate(setup).violation;
+    }
+    EXPECT_EQ(violation ? violation->rule : "none", rule);
+  }
+}
+
 TEST(BrokerSimTest, FindsAPlantedBug) {
   BrokerSetup setup = DrawSetup(1);
   setup.broker.planted_bug = broker::PlantedBug::kPermissionsCheckedOnce;

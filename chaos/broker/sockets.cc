@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "protocols/amqp091/connection.h"
 #include "protocols/amqp10/connection.h"
+#include "protocols/mqtt/connection.h"
 
 namespace warren::broker_sim {
 namespace {
@@ -69,6 +70,9 @@ SocketId BrokerProcess::Connect(ClientHandle client, Speaks speaks) {
     const auto wake = [this, id = arrived.id] { WantAttention(id); };
     if (speaks == Speaks::kAmqp10) {
       arrived.connection = shard.NewClient<broker::amqp10_protocol::Connection>(peer, "AMQP", wake);
+    } else if (speaks == Speaks::kMqtt) {
+      arrived.connection =
+          shard.NewClient<broker::mqtt::Connection>(peer, "MQTT", &setup_.mqtt, wake);
     } else {
       arrived.connection = shard.NewClient<broker::amqp091::Connection>(peer, wake);
     }
@@ -155,6 +159,7 @@ void BrokerProcess::End() {
   ready_ = false;
   while (!sockets_.empty()) Close(*sockets_.begin()->second, "the process ends");
   for (absl::AnyInvocable<void()>& action : at_end_) action();
+  core_->shared().mqtt.Stop();
 }
 
 }  // namespace warren::broker_sim

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "chaos/broker/ending.h"
+#include "chaos/broker/simulation.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/definitions.h"
 #include "chaos/standby/depositors.h"
@@ -36,6 +37,7 @@ seed_runs::SeedResult Course::Run() {
   seed_runs::SeedResult result = sites_.Result();
   salvage_.AddTo(result.tally);
   result.tally.Add(tally_);
+  if (devices_) result.tally.Add(devices_->tally());
   return result;
 }
 
@@ -78,6 +80,14 @@ bool Course::Await(std::string rule, MissingFn what_is_missing) {
 
 bool Course::Begin() {
   AddUsers(0);
+  if (setup_.has_mqtt) {
+    const auto connect = [this](base::Rng& rng, mqtt_sim::Socket::Events events) {
+      return broker_sim::ConnectDevice(sites_.world(active()), rng, std::move(events));
+    };
+    // A promotion publishes no wills.
+    devices_.emplace(&timeline_, connect, mqtt_sim::Devices::Wills::kMayBeDropped);
+    if (!ResumeDevices()) return false;
+  }
   timeline_.Run(setup_.backlog);
   if (!Await("SitesArePaired", [this] { return PairIfAlone(0) + PairIfAlone(1); })) return false;
   AddUsers(1);
@@ -205,6 +215,7 @@ bool Course::SwitchOver(Time end) {
 bool Course::FailOver(Time end) {
   const Side side = standby();
   timeline_.Trace([] { return "-- failover --"; });
+  if (devices_) devices_->Excuse();
   sites_.wan().SetSevered(true);
   if (rng_.OneIn(3)) {
     for (const auto& node : sites_.world(active()).nodes()) node->Kill();
@@ -255,7 +266,7 @@ void Course::End() {
   sites_.wan().CalmDown();
   for (World* const world : sites_.worlds()) world->CalmDown();
   timeline_.Trace([] { return "-- calm --"; });
-  if (!AwaitFreshCut()) return;
+  if (!AwaitFreshCut() || (devices_ && !ResumeDevices())) return;
   if (setup_.ends_with_switchover) {
     // The nodes may have reported a cut from before the last fault.
     timeline_.Run(absl::ToChronoMicroseconds(broker::kFollowingLagMax));
@@ -264,7 +275,7 @@ void Course::End() {
       timeline_.Violated("SwitchoverSucceeds", record(standby()).switchover_failure);
   }
   for (World* const world : sites_.worlds()) world->FinishUsers();
-  if (!AwaitFreshCut() || !EndSetAside()) return;
+  if ((devices_ && !AwaitDevices()) || !AwaitFreshCut() || !EndSetAside()) return;
   if (setup_.watches_cuts) sites_.depots().Compare();
   if (!AwaitBackup() || !AwaitJobs() || !AwaitDeposits()) return;
   if (!Await("StandbyCatchesUp", [this] { return FindInequality(); })) return;
@@ -312,6 +323,24 @@ bool Course::AwaitDeposits() {
     return fmt::format("{} confirmed deposits exist nowhere, such as {}", owed.size(),
                        owed.front());
   });
+}
+
+bool Course::ResumeDevices() {
+  devices_->Resume();
+  return Await("ClientsAreAnswered",
+               [this] { return devices_->is_subscribed() ? "" : "the reader of MQTT waits"; }) &&
+         TendUntil(timeline_.now() + Seconds(2));
+}
+
+bool Course::AwaitDevices() {
+  devices_->Finish();
+  std::optional<seed_runs::Violation> missing;
+  sites_.RunUntil(timeline_.now() + kTimeout, [&] {
+    missing = devices_->FindMissing(broker_sim::StoresOf(sites_.world(active())));
+    return !missing;
+  });
+  if (missing && sites_.IsClean()) timeline_.Violated(missing->rule, missing->details);
+  return sites_.IsClean();
 }
 
 std::string Course::FindInequality() {

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 
+#include "chaos/mqtt/devices.h"
 #include "chaos/standby/salvage.h"
 #include "chaos/standby/sites.h"
 
@@ -52,6 +54,8 @@ class Course {
   bool AwaitBackup();
   bool AwaitJobs();
   bool AwaitDeposits();
+  bool ResumeDevices();
+  bool AwaitDevices();
   std::string FindInequality();
 
   // course_losses.cc
@@ -71,6 +75,7 @@ class Course {
   node_sim::Timeline& timeline_ = sites_.timeline();
   base::Rng& rng_ = sites_.rng();
   Salvage salvage_{&sites_};
+  std::optional<mqtt_sim::Devices> devices_;
   seed_runs::Tally tally_;
   bool is_disturbed_ = true;
 };

@@ -15,6 +15,7 @@ using broker_sim::Procedure;
 // promised. So no procedure destroys the last copy of one.
 bool Course::Suffer(const Loss& loss) {
   if (!PrepareFor(loss)) return false;
+  if (devices_) devices_->Excuse();
   const bool is_of_old_role = loss.procedure == Procedure::kRestoreOldRole;
   const bool will_change_role = is_of_old_role && loss.switchovers % 2 == 1;
   const Side side = loss.is_at_standby != will_change_role ? standby() : active();

@@ -211,6 +211,7 @@ StandbySetup DrawSetup(uint64_t seed, Losses losses) {
     losses == Losses::kPlain ? KeepPlain(setup) : DrawComplications(rng, setup);
     PrepareForLosses(setup);
   }
+  setup.has_mqtt = setup.sites[0].has_mqtt;
   return setup;
 }
 

@@ -91,6 +91,8 @@ struct StandbySetup {
   bool ends_with_switchover = false;  // After the faults.
   bool watches_cuts = true;           // False: only clients notice that messages are lost.
 
+  bool has_mqtt = false;  // See mqtt_sim::Devices.
+
   void Plant(standby::PlantedBug bug);
   // Whether a node may lose synced data. No queue may be classic then.
   bool MayLose() const { return sites[0].MayLose() || sites[1].MayLose(); }

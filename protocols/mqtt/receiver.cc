@@ -35,7 +35,9 @@ std::string UnreleasedValue(uint64_t hash, bool is_published) {
 }  // namespace
 
 void Receiver::Resume(const Part& part) {
-  if (!part.name.starts_with(kUnreleasedPart)) return;
+  if (!part.name.starts_with(kUnreleasedPart) ||
+      base::IsPlanted<PlantedBug::kMqttRepetitionIsNew>(session_.connection().config().planted_bug))
+    return;
   base::Reader value(part.value);
   unreleased_[base::Reader(std::string_view(part.name).substr(1)).Fixed16().value_or(0)] = {
       .hash = value.Fixed64().value_or(0),
@@ -164,7 +166,9 @@ bool Receiver::Publish(Incoming* incoming) {
                                                 : Judge(*refusal, answer.flags);
     } else if (answer.flags.qos > 0) {
       answer.confirm = publisher.confirms().last();
-      unconfirmed_.insert(unconfirmed_.end(), answer.confirm);
+      if (!base::IsPlanted<PlantedBug::kMqttAnswersEarly>(
+              session_.connection().config().planted_bug))
+        unconfirmed_.insert(unconfirmed_.end(), answer.confirm);
       if (session_.counters().routed == routed) answer.result.reason = Reason::kNoSubscribers;
     }
   }
