@@ -20,11 +20,11 @@ conformance_packages() {
     pika) echo python3 python3-pika ;;
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
-    amqplib | mqtt_js | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
+    amqplib | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
     proton) echo python3-pika python3-qpid-proton python3-stomp ;;
-    mqtt) echo python3-pika python3-paho-mqtt mosquitto-clients ;;
+    mqtt) echo python3-pika python3-qpid-proton python3-stomp python3-paho-mqtt mosquitto-clients ;;
     stomp_py) echo python3-pika python3-stomp ;;
-    stompjs)
+    mqtt_js | stompjs)
       echo python3-pika
       command -v npm >/dev/null || echo nodejs npm
       command -v "${CHROMIUM:-chromium}" >/dev/null || echo chromium

@@ -1,7 +1,7 @@
 """Tests MQTT with real nodes."""
 
 from tests.harness import runner
-from tests.mqtt import clusters, single
+from tests.mqtt import access, clusters, single
 
 if __name__ == "__main__":
-    runner.main(clusters, single)
+    runner.main(access, clusters, single)

@@ -1,12 +1,16 @@
 """MQTT with single packets, Paho and Mosquitto's programs. With MQTT_SPECIFICATION_ONLY=1, Mosquitto passes too."""
 
+import contextlib
 import functools
 import os
 import queue
+import socket
 import subprocess
 
 import paho.mqtt.client as paho
 import pika
+import proton.utils
+import stomp
 
 from tests.conformance import checks
 from tests.conformance.checks import LOGIN, Skip, check, expect, setting
@@ -321,6 +325,36 @@ def a_bad_packet_gets_its_reason_code_and_harms_no_subscriber():
 
 
 @only_warren
+def a_misplaced_property_disconnects_only_its_sender():  # CVE-2026-67418
+    topic = unique()
+    of_messages = {1: b"\0", 2: b"\0\0\1\0", 3: b"\0\1a", 8: b"\0\1a", 9: b"\0\1a", 38: bytes(4)}
+    valid = of_messages | {11: b"\1", 17: bytes(4), 24: bytes(4), 33: b"\0\1", 34: b"\0\1", 35: b"\0\1", 39: b"\0\1\0\0"}
+    valid |= dict.fromkeys((18, 19, 21, 22, 26, 28, 31), bytes(2)) | dict.fromkeys((23, 25, 36, 37, 40, 41, 42), b"\0")
+    name, filtered = mqtt.string(topic), mqtt.string("other")
+    # The bytes before and after the properties, and those that may be there.
+    places = {"PUBLISH": (name, b"", {*of_messages, 35}), "SUBSCRIBE": (b"\0\1", filtered + b"\0", {11, 38}),
+              "UNSUBSCRIBE": (b"\0\1", filtered, {38}), "DISCONNECT": (b"\0", b"", {17, 28, 31, 38}),
+              **dict.fromkeys(("PUBACK", "PUBREC", "PUBREL", "PUBCOMP"), (b"\0\1\0", b"", {31, 38}))}
+    with subscriber(topic) as reader:
+        for number in range(44):
+            encoded = bytes([number]) + valid.get(number, b"\0")
+            encoded = bytes([len(encoded)]) + encoded
+            for kind, (before, after, allowed) in places.items():
+                if number not in allowed:
+                    with connect() as client:
+                        client.send(mqtt.packet(kind, before + encoded + after))
+                        expect((kind, number, client.await_end() in (0x81, 0x82)), (kind, number, True))
+            for own, of_will, allowed in ((encoded, b"\0", {17, 21, 23, 25, 33, 34, 38, 39}), (b"\0", encoded, {*of_messages, 24})):
+                if number not in allowed:
+                    with socket.create_connection((checks.HOST, int(setting("MQTT_PORT")))) as raw:
+                        raw.sendall(mqtt.packet("CONNECT", b"\0\4MQTT\5\xc6\0\0" + own + bytes(2) + of_will + name + bytes(2)
+                                                + b"".join(map(mqtt.string, LOGIN))))
+                        expect((number, raw.recv(4, socket.MSG_WAITALL)[3] in (0x81, 0x82)), (number, True))
+        reader.publish(topic, b"end")
+        expect(reader.receive_until(b"end"), [])
+
+
+@only_warren
 def a_bad_connect_gets_its_reason_code():
     for reason, choices in ((0x82, {"receive_max": 0}), (0x8C, {"auth_method": "SCRAM"}),  # CVE-2026-136252
                             (0x86, {"login": LOGIN[:1]}), (4, {"login": (LOGIN[0], ""), "version": 4}),  # CVE-2016-9877
@@ -348,6 +382,44 @@ def pika_is_the_other_side():
         channel.basic_publish("amq.topic", f"{root}.down.#", b"down", pika.BasicProperties(delivery_mode=2, headers=headers))
         message = client.receive()
         expect((message.topic, message.qos, message.properties), (f"{root}/down/\ufffd", 1, (("user", ("n", "5")),)))
+
+
+@only_warren
+def proton_is_the_other_side():
+    root = unique()
+    connection = proton.utils.BlockingConnection(f"amqp://{checks.HOST}:{checks.PORT}", user=LOGIN[0], password=LOGIN[1], timeout=20,
+                                                 allowed_mechs="PLAIN", allow_insecure_mechs=True)
+    with contextlib.closing(connection), subscriber(f"{root}/down") as client:
+        receiver = connection.create_receiver(f"/topic/{root}.up")
+        client.publish(f"{root}/up", b"up", content_type="text/plain", user=[("k", "v")])
+        message = receiver.receive()
+        expect((bytes(message.body), message.durable, message.content_type, message.properties, message.annotations["x-routing-key"]),
+               (b"up", True, "text/plain", {"k": "v"}, f"{root}.up"))
+        connection.create_sender(f"/exchanges/amq.topic/{root}.down").send(
+            proton.Message(b"down", inferred=True, durable=True, content_type="text/plain", correlation_id="7", properties={"n": 5}))
+        message = client.receive()
+        expect((message.payload, message.qos, dict(message.properties)),
+               (b"down", 1, {"content_type": "text/plain", "correlation": "7", "user": ("n", "5")}))
+
+
+@only_warren
+def stomp_py_is_the_other_side():
+    class Listener(stomp.ConnectionListener):
+        on_message = on_receipt = on_error = (frames := queue.Queue()).put
+
+    root, connection = unique(), stomp.Connection12([(checks.HOST, int(setting("STOMP_PORT")))], vhost="/")
+    connection.set_listener("test", Listener())
+    connection.connect(*LOGIN, wait=True)
+    connection.subscribe(f"/topic/{root}.up", "1", receipt="bound")
+    expect(Listener.frames.get().cmd, "RECEIPT")
+    with subscriber(f"{root}/down") as client:
+        client.publish(f"{root}/up", b"up", content_type="text/plain", user=[("k", "v")])
+        frame = Listener.frames.get()
+        expect((frame.body, frame.headers["content-type"], frame.headers["k"]), ("up", "text/plain", "v"))
+        connection.send(f"/topic/{root}.down", "down", "text/plain", persistent="true", n="5")
+        message = client.receive()
+        expect((message.payload, message.qos, ("user", ("n", "5")) in message.properties), (b"down", 1, True))
+    connection.disconnect()
 
 
 if __name__ == "__main__":

@@ -1,14 +1,17 @@
-// Tests MQTT.js over each transport. Prints one line for each check.
+// Tests MQTT.js over each transport, and in Chromium. Prints one line for each check.
 'use strict';
 
 const assert = require('node:assert');
 const fs = require('node:fs');
 const path = require('node:path');
 const {randomUUID} = require('node:crypto');
-const {on} = require('node:events');
+const {execSync} = require('node:child_process');
+const {on, once} = require('node:events');
+const {createServer} = require('node:http');
 
 // npm installs into the build folder, not next to this file.
 const mqtt = require(path.join(process.env.NODE_PATH, 'mqtt'));
+const {chromium} = require(path.join(process.env.NODE_PATH, 'playwright-core'));
 
 const env = process.env;
 const urls = {
@@ -37,17 +40,51 @@ async function keepsOrder(url, protocolVersion) {
   await client.endAsync();
 }
 
+// Runs in a page. Returns the retained message, and the will of a second client.
+async function retainAndDie([url, options, root]) {
+  const connect = (more) => mqtt.connectAsync(url, {...options, ...more});
+  const device = await connect({will: {topic: `${root}/will`, payload: 'gone', qos: 1}});
+  await device.publishAsync(`${root}/state`, 'warm', {qos: 2, retain: true});
+  const reader = await connect();
+  const bodies = [];
+  return new Promise((done) => {
+    reader.on('message', (_, body) => bodies.push(body.toString()) === 1 ? device.stream.destroy() : done(bodies));
+    reader.subscribe(`${root}/+`, {qos: 1});
+  });
+}
+
+async function worksInChromium(url, protocolVersion) {
+  const browser = await chromium.launch({
+    executablePath: env.CHROMIUM || execSync('command -v chromium').toString().trim(),
+    args: ['--disable-gpu', '--disable-background-networking'],
+  });
+  const site = createServer((_, response) => response.end('<!doctype html>')).listen(0, '127.0.0.1');
+  try {
+    await once(site, 'listening');
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${site.address().port}/`);
+    await page.addScriptTag({path: path.join(env.NODE_PATH, 'mqtt/dist/mqtt.min.js')});
+    const options = {protocolVersion, username: env.AMQP_USER, password: env.AMQP_PASSWORD, reconnectPeriod: 0};
+    assert.deepStrictEqual(await page.evaluate(retainAndDie, [url, options, randomUUID()]), ['warm', 'gone']);
+  } finally {
+    await browser.close();
+    site.close();
+  }
+}
+
 async function main() {
   let status = 0;
-  for (const [transport, url] of Object.entries(urls)) {
+  const checks = [...Object.entries(urls).map(([transport, url]) => [`keeps the order over ${transport}`, url, keepsOrder]),
+    ['gets retained messages and wills in Chromium', urls.WebSocket, worksInChromium]];
+  for (const [title, url, check] of checks) {
     for (const version of [4, 5]) {
-      const name = `keeps the order with protocol level ${version} over ${transport}`;
+      const name = `${title} with protocol level ${version}`;
       if (!url) {
         console.log(`skipped ${name}: its port is not set`);
         continue;
       }
-      const late = new Promise((_, reject) => setTimeout(reject, 60_000, new Error('the time limit is exceeded')));
-      await Promise.race([keepsOrder(url, version), late]).then(() => console.log(`ok ${name}`), (error) => {
+      const late = new Promise((_, reject) => setTimeout(reject, 180_000, new Error('the time limit is exceeded')));
+      await Promise.race([check(url, version), late]).then(() => console.log(`ok ${name}`), (error) => {
         console.log(`FAILED ${name}\n${error.stack}`);
         status = 1;
       });
