@@ -1,6 +1,7 @@
 """Devices that use MQTT 3.1.1 on asyncio. Like real ones, they remember their packet ids when they reconnect."""
 
 import asyncio
+import contextlib
 import itertools
 import random
 import struct
@@ -186,19 +187,22 @@ class Subscriber(_Device):
 
 
 class Publisher(_Device):
-    """Sends `rate` messages per second with QoS 2 to the subscriber `to`. Each connection leaves a will for `mourner`."""
+    """Sends `rate` messages per second with QoS 2 to the subscriber `to`. Each connection leaves a will for `mourner`,
+    if there is one."""
 
-    def __init__(self, nodes, first, ledger, client_id, rate, to, mourner):
+    def __init__(self, nodes, first, ledger, client_id, rate, to, mourner=None):
         super().__init__(nodes, first, ledger, client_id)
-        self._rate, self._topic, self._will_topic, self._node_count = rate, to.topic, mourner.topic, len(nodes)
+        self._rate, self._topic, self._will_topic, self._node_count = rate, to.topic, mourner and mourner.topic, len(nodes)
         self.route = f"'{to.queue}'"
         self._messages = ledger.open_stream(to.queue, f"'{client_id}'", self.route)
-        self._wills = ledger.open_stream(mourner.queue, f"the wills of '{client_id}'", self.route)
+        self._wills = mourner and ledger.open_stream(mourner.queue, f"the wills of '{client_id}'", self.route)
         self._ids = itertools.cycle(range(1, 3 * _WINDOW))  # Few, so that they are reused.
         self._unreceived = {}  # Packet id -> (number, body, when it was sent)
         self._released = set()
 
     async def connect(self, server):
+        if self._wills is None:
+            return await self.open(server)
         number = len(self._wills.marks)
         self._wills.resent += self._node_count - 1  # Each node may try to publish it.
         link = await self.open(server, will=(self._will_topic, self._ledger.publish(self._wills)))
@@ -228,6 +232,25 @@ class Publisher(_Device):
                 channel.send("PUBREL", body)
             elif kind == "PUBCOMP":
                 self._released.discard(int.from_bytes(body))
+
+
+class Rival(clients.Worker):
+    """Takes its own id at the next node. The earlier connection must then be unable to publish with QoS 2."""
+
+    def __init__(self, nodes, first, ledger, client_id):
+        super().__init__(nodes, first)
+        self._ledger, self._id = ledger, client_id
+
+    async def connect(self, server):
+        await self.await_resume()
+        return await Link.connect(server, self._id)
+
+    async def work(self, channel):
+        await asyncio.sleep(random.uniform(0, 1))  # Its node may be cut off meanwhile.
+        with contextlib.closing(await self.connect(next(self._nodes).server)):
+            channel.publish("chaos/unread", b"%d" % random.getrandbits(64), 2, 1)
+            await channel.expect("PUBREC")
+            self._ledger.fault("sessions", f"'{self._id}' has had two owners")
 
 
 class Retainer(clients.Worker):

@@ -4,13 +4,14 @@ import array
 import asyncio
 import collections
 import contextlib
+import itertools
 import json
 import pathlib
 import time
 
-from chaos.hosts import clients
+from chaos.hosts import clients, mqtt
 from chaos.hosts.ledger import Ledger
-from chaos.hosts.nodes import Cluster, Machine
+from chaos.hosts.nodes import ADMINISTRATOR, Cluster, Machine
 from chaos.hosts.stage import Failed
 from tests.harness.amqp import wire
 
@@ -226,3 +227,48 @@ class Traffic:
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(self._tasks[backlog], 10)
         return [name for queue, name in self.ledger.repeated if queue == list(self._queues)[-1]]
+
+
+class Devices:
+    """Pairs of MQTT clients with stored sessions and QoS 2, in a virtual host that exists only meanwhile. The nodes need
+    SETTINGS. `faults` finally has all that the clients have lost or got twice."""
+
+    _VHOST = "devices"
+    SETTINGS = {mqtt.PLUGIN: "true", "mqtt.durable_queue_type": "quorum", "mqtt.vhost": _VHOST}
+
+    def __init__(self, pair, pairs):
+        self.ledger, self._pair, self.faults = TimedLedger(), pair, []
+        self._subscribers = [mqtt.Subscriber(pair.nodes, number, self.ledger, f"to-{number}", 2) for number in range(pairs)]
+        self._publishers = [mqtt.Publisher(pair.nodes, number, self.ledger, f"from-{number}", _RATE / pairs, to)
+                            for number, to in enumerate(self._subscribers)]
+        self._tasks = []
+
+    async def __aenter__(self):
+        site = self._pair.active
+        await site.ctl("add_vhost", self._VHOST)
+        await site.ctl("set_permissions", "-p", self._VHOST, ADMINISTRATOR, ".*", ".*", ".*")
+        for each, node in zip(self._subscribers, itertools.cycle(site.nodes)):
+            await each.subscribe(node.server)
+        self._tasks = [asyncio.create_task(each.run()) for each in self._publishers + self._subscribers]
+        return self
+
+    async def __aexit__(self, failure, *_):
+        try:
+            if failure is None:
+                await self._drain()
+        finally:
+            await clients.cancel(self._tasks)
+        if failure is None:
+            await self._pair.active.ctl("delete_vhost", self._VHOST)
+
+    async def _drain(self):
+        since, wait_max = time.time(), self._pair.active.wait_max
+        await await_that(lambda: sum(at > since for at, _ in list(self.ledger.last_confirms.values())) == len(self._publishers),
+                         "each publisher of MQTT gets a PUBREC", wait_max)
+        for publisher in self._publishers:
+            publisher.stops = True
+        await asyncio.wait(self._tasks[:len(self._publishers)], timeout=wait_max)
+        with contextlib.suppress(Failed):
+            await await_that(lambda: not self.ledger.missing(), "the messages of MQTT arrive", wait_max)
+        self.faults = [f"{name} is lost" for _, name in self.ledger.missing()]
+        self.faults += [each for examples in self.ledger.examples.values() for each in examples]

@@ -12,7 +12,7 @@ from chaos.hosts import amqp
 from chaos.hosts.bounds import AtLeast, AtMost, Within
 from chaos.hosts.network import Network
 from chaos.hosts.nodes import Node
-from chaos.hosts.sites import NODES, Pair, Traffic, await_that
+from chaos.hosts.sites import NODES, Devices, Pair, Traffic, await_that
 from chaos.hosts.stage import Failed, NotStarted, Outcome
 from chaos.hosts.trial import Verdict
 
@@ -25,6 +25,7 @@ _DELAY = 0.005  # Seconds in each direction between the sites.
 _FAULTS = {
     "switchover.lost": "Confirmed messages that switchovers have lost.",
     "switchover.duplicated": "Messages that came again after a switchover, though their acknowledgement was committed.",
+    "switchover.mqtt": "Sessions of MQTT that switchovers have lost, and messages with QoS 2 that they have lost or doubled.",
     "both.lost": "Messages that a failover has lost, though they were confirmed with standby-confirm: both.",
     "local.lost_before_cut": "Messages that a failover has lost, though they were confirmed before its reported cut.",
     "rejoin.unaccounted": "Confirmed messages that were neither consumed, nor in a queue, nor saved by rejoin.",
@@ -192,7 +193,9 @@ class _Run:
         except Failed as failure:
             raise NotStarted(str(failure)) from None
         end = time.monotonic() + lasts
-        await self.switchovers(max(2, round(lasts / 2 / _SWITCHOVER_EVERY)))
+        async with Devices(self.pair, 3) as devices:
+            await self.switchovers(max(2, round(lasts / 2 / _SWITCHOVER_EVERY)))
+        self.note("switchover.mqtt", devices.faults)
         rounds = (self.failover_with_both, self.empty_disk, self.failover_with_local, self.restored_directory,
                   self.two_active_sites)
         for number, play_round in enumerate(itertools.cycle(rounds)):
@@ -221,7 +224,7 @@ def standby(programs, lasts):
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="warren-chaos-"))
         network = stack.enter_context(contextlib.closing(Network(2 * NODES)))
-        run = _Run(Pair(folder, network, programs))
+        run = _Run(Pair(folder, network, programs, Devices.SETTINGS))
         stack.enter_context(network.bad(run.pair.links, delay=_DELAY))
         stack.callback(run.pair.active.stop)
         stack.callback(run.pair.standby.stop)

@@ -1,4 +1,4 @@
-"""Times at which a client of MQTT did not find its stored session, or its latest retained message."""
+"""Times at which a client of MQTT did not find its stored session or its latest retained message, or kept its id after a takeover."""
 
 from chaos.hosts.bounds import AtMost
 

@@ -1,4 +1,4 @@
-"""Devices with stored sessions of MQTT on quorum queues: QoS 2, wills and retained messages."""
+"""Devices with stored sessions of MQTT on quorum queues: QoS 2, wills, takeovers and retained messages."""
 
 from chaos.hosts import mqtt
 from chaos.hosts.options import Count
@@ -21,4 +21,5 @@ async def prepare(site):
     rate = options.rate / options.subscribers / 2
     publishers = [mqtt.Publisher(site.nodes, number, ledger, f"{site.prefix}-from-{number}", rate, subscribers[number // 2], mourner)
                   for number in range(2 * options.subscribers)]
-    return [*publishers, mqtt.Retainer(site.nodes, 0, ledger, f"{site.prefix}-state")], [*subscribers, mourner]
+    others = [kind(site.nodes, 0, ledger, f"{site.prefix}-{name}") for kind, name in ((mqtt.Retainer, "state"), (mqtt.Rival, "rival"))]
+    return publishers + others, [*subscribers, mourner]

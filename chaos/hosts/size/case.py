@@ -13,7 +13,7 @@ import time
 from chaos.hosts import amqp, balance, stream_protocol
 from chaos.hosts.bounds import AtLeast, AtMost
 from chaos.hosts.network import Network
-from chaos.hosts.sites import NODES, Pair, Traffic, await_that
+from chaos.hosts.sites import NODES, Devices, Pair, Traffic, await_that
 from chaos.hosts.size import browser, knowledge, listings, plan
 from chaos.hosts.size.applications import Crowd
 from chaos.hosts.size.batches import Batches
@@ -40,7 +40,7 @@ class Run:
         self.ledgers = [self.ledger]
         self.batches, self.crowd = Batches(pair, self.vhosts, self.ledger), Crowd(pair, self.vhosts, self.ledger)
         self.listings, self.has_balances, self.begun = [], False, time.monotonic()
-        self.pages, self.is_drained, self.doubled = None, False, []
+        self.pages, self.is_drained, self.doubled, self.of_mqtt = None, False, [], []
         pair.active.wait_max = pair.standby.wait_max = _WAIT_MAX
 
     def announce(self, what):
@@ -145,14 +145,17 @@ class Run:
 
     @contextlib.asynccontextmanager
     async def traffic(self, name):
-        """Publishers and consumers work in the vhost "/" while the block runs. Their confirms wait for the standby."""
+        """Publishers and consumers work in the vhost "/" while the block runs. Their confirms wait for the standby.
+        Further clients use MQTT, as many as 2 % of the applications."""
         await self.pair.active.ctl("set_policy", name, f"^{name}-", '{"standby-confirm": "both"}')
-        async with Traffic(self.pair, name) as traffic:
+        pairs = max(1, len(self.crowd.applications) // 100)
+        async with Devices(self.pair, pairs) as devices, Traffic(self.pair, name) as traffic:
             yield
             with self.step(f"receive the messages that were published during the {name}"):
                 await traffic.await_confirms()
                 self.doubled += await traffic.drain()
         self.ledgers.append(traffic.ledger)
+        self.of_mqtt += devices.faults
         await self.pair.active.ctl("clear_policy", name)
 
     async def stop(self, node):
@@ -268,6 +271,7 @@ class Run:
                "Messages that were changed, or never published.",
                [each for ledger in self.ledgers for each in ledger.examples["unexpected"]])
         figure("duplicated", AtMost(0), len(self.doubled), "Messages that a backlog had twice.", self.doubled)
+        figure("mqtt", AtMost(0), len(self.of_mqtt), "Sessions and messages of MQTT that were lost or doubled.", self.of_mqtt)
         crashed = [node.name for node in self.pair.nodes if node.crashed()]
         figure("crashed", AtMost(0), len(crashed), "Nodes that have crashed.", crashed)
         figure("seconds", AtMost(_SECONDS_MAX), round(time.monotonic() - self.begun), "The length of the run.")
@@ -285,7 +289,7 @@ def production_size(programs, scale):
         print(f"production-size: {sizes}; timeout factor {factor}", flush=True)
         network = stack.enter_context(contextlib.closing(Network(2 * NODES)))
         settings = {"shards": sizes.shards, "warren.cluster.timeout_factor": factor, **dict.fromkeys(_PLUGINS, "true")}
-        pair = Pair(folder, network, programs, settings)
+        pair = Pair(folder, network, programs, settings | Devices.SETTINGS)
         stack.callback(pair.active.stop)
         stack.callback(pair.standby.stop)
         run, trouble = Run(pair, sizes), []
