@@ -36,9 +36,9 @@ class Wills::Sending final : private QueuePublisher {
   }
   void Tick() {
     if (context_.platform.now() - begun_ >= absl::Seconds(1)) waiters_.clear();
-    if (failed_.empty()) return;
-    unsent_.insert(unsent_.end(), failed_.begin(), failed_.end());
-    failed_.clear();
+    if (!is_erased_ || unanswered_ > 0 || failed_.empty()) return;
+    unsent_ = std::exchange(failed_, {});
+    unanswered_ = unsent_.size();
     SendUnsent();
   }
 
@@ -156,14 +156,26 @@ class Wills::Sending final : private QueuePublisher {
   void OnRoom(QueueHandle& /*handle*/) override { SendUnsent(); }
   void OnOutcome(QueueHandle& handle, PublishTicket ticket, PublishTicket /*last*/,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override {
+    using queue::Refusal;
+    Copy& copy = copies_[ticket.value() / 2];
+    // The stamp of a will that has waited can be too old for the queue to check.
+    const bool is_stamp_refused = is_finished_ && reason != Refusal::kNone &&
+                                  reason != Refusal::kLength && reason != Refusal::kRemoved;
+    if (is_stamp_refused) copy.message.producer = {};
     // An exclusive queue ends with its client, and a full queue counts its own refusals.
-    if (kind != replication::PublishOutcome::Kind::kConfirmed && reason == queue::Refusal::kNone &&
-        !handle.queue()->owner) {
-      if (context_.platform.now() - begun_ < kRetriesLast)
-        return failed_.push_back(copies_[ticket.value() / 2]);
-      Report(absl::StrCat("queue '", handle.queue()->name, "' is unavailable"));
+    if (kind != replication::PublishOutcome::Kind::kConfirmed &&
+        (reason == Refusal::kNone || is_stamp_refused) && !handle.queue()->owner) {
+      if (context_.platform.now() - begun_ < kRetriesLast &&
+          (context_.quota == nullptr || context_.quota->HasSpareMemory())) {
+        failed_.push_back(copy);
+        memory_.Set(content_.size() + sizeof(*this) + copies_.size() * sizeof(Copy));
+      } else {
+        Report(absl::StrCat("queue '", handle.queue()->name, "' is unavailable"));
+      }
     }
-    if (--unanswered_ == 0) Finish();
+    if (--unanswered_ > 0) return;
+    if (!is_finished_) return Finish();
+    if (failed_.empty()) End();
   }
 
   void Report(const std::string& why) const {
@@ -179,11 +191,14 @@ class Wills::Sending final : private QueuePublisher {
     Report(why);
     Finish();
   }
+  // Failed copies wait without the row, because each node would route that again.
   void Finish() {
     is_finished_ = true;
     waiters_.clear();
-    context_.table.Write(Table::Change().Erase(row_.key()),
-                         lifetime_.Guard([this](const auto&) { End(); }));
+    context_.table.Write(Table::Change().Erase(row_.key()), lifetime_.Guard([this](const auto&) {
+      is_erased_ = true;
+      if (failed_.empty()) End();
+    }));
   }
   // If the row still exists, Wills::Tick() begins again.
   void End() {
@@ -212,8 +227,10 @@ class Wills::Sending final : private QueuePublisher {
   std::vector<Copy> failed_;  // The next tick sends them again.
   size_t unanswered_ = 0;
   QuotaCharge unmeasured_;
+  QuotaCharge memory_ = ChargeMemory(context_.quota);
   bool has_client_ = false;  // It has returned.
   bool is_finished_ = false;
+  bool is_erased_ = false;                      // Or that has failed.
   std::vector<std::shared_ptr<void>> waiters_;  // Each continues when no will holds it.
   Lifetime lifetime_;
 };

@@ -140,6 +140,23 @@ class Reader:
         return True
 
 
+class ClassicQueues(MqttTest):
+    def test_a_will_waits_for_a_stopped_node_and_is_routed_once(self):
+        nodes = Cluster("abc")
+        with_mqtt(*nodes.values())
+        a, b, c = self.enterContext(nodes).values()
+        self.subscriber(c, "state", "away", **STORED).disconnect()
+        reader = self.subscriber(a, "state")
+        nodes.await_votes()
+        c.stop()
+        self.connect(a, "device", will={"topic": "state", "payload": b"offline", "qos": 1}).drop()
+        self.assertEqual(reader.receive().payload, b"offline")
+        c.start()
+        self.assertEqual(self.connect(b, "away", **STORED).receive().payload, b"offline")
+        reader.publish("state", b"end")
+        self.assertEqual(reader.receive_until(b"end"), [])
+
+
 class TwoSites(MqttTest):
     def test_a_client_finds_its_session_after_a_failover_which_sends_no_wills(self):
         sites = Sites(settings=QUORUM)
