@@ -429,6 +429,7 @@ void Connection::OnHeartbeatsMissed() {
 
 void Connection::OnClosed(const std::string& reason) {
   const bool was_closed = std::exchange(is_over_, true);
+  if (!was_closed && session_ != nullptr) session_->OnClientGone();
   session_ = nullptr;
   End(was_closed ? close_reason_ : reason);
 }

@@ -277,6 +277,13 @@ void Receiver::OnRelease(uint16_t id) {
   });
 }
 
+// The client repeats a message that needs a stamp.
+void Receiver::OnClientGone() {
+  while (!unpublished_.empty() && (unpublished_.front().flags.qos < 2 || !session_.is_stored()) &&
+         Publish(&unpublished_.front()))
+    unpublished_.PopFront();
+}
+
 void Receiver::Stop() {
   if (std::exchange(is_stopped_, true)) return;
   RecordRefused(session_.connection(), unpublished_.size(),

@@ -30,6 +30,7 @@ class MqttSession final : public ClientChannel {
   void Execute(const FixedHeader& header, const base::Bytes& body);  // Requires: not busy.
   bool IsBusy() const { return is_busy_ || receiver_.IsFull(); }
   bool HasUnfinishedMessages() const { return receiver_.HasUnfinished(); }
+  void OnClientGone() { receiver_.OnClientGone(); }
   void Flush();
   void FlushLater() override { connection_.RequestFlush(); }
   void CheckPermissions();

@@ -2,6 +2,9 @@
 
 import itertools
 import json
+import shutil
+import socket
+import struct
 import tempfile
 
 from tests.harness import mqtt
