@@ -87,7 +87,7 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   }
   const SessionRecord record{
       .origin = context_.origin,
-      .history = context_.history,
+      .history = context_.History(),
       .is_in_doubt = is_in_doubt,
       .owner = {context_.platform.node, context_.platform.incarnation, connection},
       .user = claim.user,
@@ -277,6 +277,7 @@ void Sessions::Tick() {
   for (auto each = due_.begin();
        each != due_.end() && each->first <= now && reviewed_.size() < kReviewsMax; ++each)
     Review(each->second);
+  StoreDoubts();
   const VhostView* const vhost = context_.platform.topology()->FindVhost(context_.vhost);
   // A queue without members may have become empty.
   const bool searches_again = absl::ToInt64Seconds(now.SinceZero()) % kSecondsBetweenSearches == 0;
@@ -287,6 +288,23 @@ void Sessions::Tick() {
     });
   }
   DeleteUnusedShares();
+}
+
+// The other site would not know of this site's history after a switchover.
+void Sessions::StoreDoubts() {
+  const uint64_t history = context_.History();
+  if (history == stored_history_) return;
+  bool are_all_stored = true;
+  const Table::Rows& rows = context_.table.rows();
+  for (auto row = rows.lower_bound(std::string_view(&kSessionRow, 1));
+       row != rows.end() && row->key().starts_with(kSessionRow); ++row) {
+    const SessionRecord record = SessionRecord::Decode(row->value());
+    if (PlaceOf(record) || record.is_in_doubt || record.history == history) continue;
+    are_all_stored = false;
+    if (reviewed_.size() >= kReviewsMax) break;
+    Review(std::string(row->key().substr(1)));
+  }
+  if (are_all_stored) stored_history_ = history;
 }
 
 void Sessions::Review(const std::string& client_id) {
@@ -305,7 +323,7 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
     record.left_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.log_now()));
   record.is_in_doubt = context_.IsInDoubt(record);
   record.origin = context_.origin;
-  record.history = context_.history;
+  record.history = context_.History();
   record.owner = {};
   const absl::Duration offline_for = OfflineFor(client_id);
   Table::Change change;

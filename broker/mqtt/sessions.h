@@ -71,6 +71,7 @@ class Sessions {
   std::optional<cluster::NodeId> PlaceOf(const SessionRecord& record) const;
   void TrackOffline(const std::string& client_id, const SessionRecord* record);
   bool IsLost(cluster::NodeId node) const;
+  void StoreDoubts();
   void Review(const std::string& client_id);
   void Advance(const Table::Row& row, SessionRecord record, AnswerFn<Done> done);
   void DeleteQueues(std::vector<QueuePointer> queues, Table::Change last, AnswerFn<Done> done);
@@ -89,6 +90,7 @@ class Sessions {
   // True if this node has seen the last member leave. Otherwise the queue may come from a restore.
   std::map<std::string, bool> unused_shares_;
   uint64_t index_bytes_ = 0;
+  uint64_t stored_history_ = 0;  // The rows of all offline sessions reflect it.
   bool has_searched_shares_ = false;
   bool is_deleting_shares_ = false;
   Lifetime lifetime_;

@@ -40,6 +40,7 @@ class Store::Vhost final : private Table::Listener {
   Vhost(Store* store, const QueuePointer& stream)
       : store_(*store),
         group_(stream->group),
+        history_(HistoryOf(*store->platform_->topology())),
         table_(store->platform_, stream, this, store->logger_.With({{"vhost", stream->vhost}})),
         context_{.platform = *store->platform_,
                  .vhost = stream->vhost,
@@ -48,7 +49,6 @@ class Store::Vhost final : private Table::Listener {
                               ? nullptr
                               : store->platform_->quotas->Open(stream->vhost),
                  .origin = StableHash(store->platform_->cluster, stream->group.value()),
-                 .history = HistoryOf(*store->platform_->topology()),
                  .follows_switchover = FollowsSwitchover(*store->platform_->topology(), group_),
                  .first_series = store->platform_->random(),
                  .table = table_} {}
@@ -61,7 +61,7 @@ class Store::Vhost final : private Table::Listener {
   void Tick(const Topology& topology, const Duties& duties) {
     const QueuePointer* const stream = FindState(topology, context_.vhost);
     if (stream == nullptr || (*stream)->group != group_ || (*stream)->copy_of ||
-        HistoryOf(topology) != context_.history)
+        HistoryOf(topology) != history_)
       return table_.End(absl::UnavailableError("the state of MQTT was deleted or replaced"));
     table_.Tick(is_ready_ && duties.is_in_charge);
     // A restore may not have added the queues of sessions and of wills yet.
@@ -93,6 +93,7 @@ class Store::Vhost final : private Table::Listener {
 
   Store& store_;
   const cluster::GroupId group_;
+  const uint64_t history_;
   Table table_;
   VhostContext context_;
   QuotaCharge memory_ = ChargeMemory(context_.quota);

@@ -11,9 +11,11 @@
 #include "base/logging/logger.h"
 #include "broker/limits/vhost_quota.h"
 #include "broker/messages/message_position.h"
+#include "broker/messages/restart_salt.h"
 #include "broker/mqtt/requests.h"
 #include "broker/mqtt/table.h"
 #include "broker/ports/platform.h"
+#include "broker/routing/stable_hash.h"
 
 namespace warren::broker::mqtt {
 
@@ -28,9 +30,19 @@ struct VhostContext {
     return StampOfPosition(absl::StrCat("mqtt-", absl::Hex(series)), version, ProducerOwner());
   }
 
+  // Changes when the stream may have lost its latest records.
+  uint64_t History() const {
+    const std::shared_ptr<const Topology> topology = platform.topology();
+    uint64_t hash = 0;
+    for (const char* const name : {kHistoryParameter, kRestoreSaltParameter}) {
+      if (const auto* const found = topology->FindGlobalParameter(name))
+        hash = StableHash(found->value_json, hash);
+    }
+    return hash;
+  }
   bool IsInDoubt(const SessionRecord& record) const {
     return record.is_in_doubt ||
-           (!follows_switchover && (record.origin != origin || record.history != history));
+           (record.origin == origin ? record.history != History() : !follows_switchover);
   }
 
   QueuePointer FindQueue(std::string_view name) const {
@@ -44,8 +56,7 @@ struct VhostContext {
   const base::Logger logger;
   const std::shared_ptr<VhostQuota> quota;  // May be null.
   const uint64_t origin;                    // See SessionRecord.
-  const uint64_t history;         // Changes when the stream may have lost its latest records.
-  const bool follows_switchover;  // The latest change of both has lost nothing.
+  const bool follows_switchover;            // The new origin has lost nothing.
   const uint64_t first_series;
   Table& table;
   Duties duties = {};

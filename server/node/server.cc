@@ -11,6 +11,8 @@
 #include "broker/messages/restart_salt.h"
 #include "broker/ports/connection_name.h"
 #include "broker/standalone_transport.h"
+#include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/parameters/migration.h"
 #include "operations/status/health.h"
 #include "server/cluster/formation.h"
@@ -63,6 +65,18 @@ std::string WhyFenced(cluster::ServiceState service_state) {
     default:
       return "the node is starting";
   }
+}
+
+// See kRestoreSaltParameter.
+bool SharesStateWithOthers(const broker::Topology& topology) {
+  bool is_found = false;
+  topology.ForEachGlobalParameter([&is_found](const cluster::GlobalParameter& each) {
+    is_found = is_found || each.name.starts_with(cluster::kLinkPositionParameterPrefix);
+  });
+  topology.ForEachVhost([&is_found](const broker::VhostView& vhost) {
+    is_found = is_found || vhost.FindStream(cluster::kMqttStateStream) != nullptr;
+  });
+  return is_found;
 }
 
 }  // namespace
@@ -174,18 +188,21 @@ absl::Status RunningServer::OpenBroker() {
   if (joining_ != nullptr) joining_->SetBroker(broker_.get());
   if (seed_watch_ != nullptr) seed_watch_->SetBroker(broker_.get());
   const bool has_eras = broker_->topology()->settings().protocol >= replication::kProtocolEras;
-  if (why_restored && !has_eras) WARREN_RETURN_IF_ERROR(RenewPositions(*why_restored));
+  // Without eras, restored queues give new messages the positions of messages that links have
+  // moved.
+  if (why_restored && !has_eras)
+    WARREN_RETURN_IF_ERROR(RenewSalt(broker::kRestartSaltParameter, *why_restored));
+  if (why_restored && SharesStateWithOthers(*broker_->topology()))
+    WARREN_RETURN_IF_ERROR(RenewSalt(broker::kRestoreSaltParameter, *why_restored));
   if (const absl::Status accepted = AcceptDirectory(config_.node.data_dir); !accepted.ok())
     platform_.log.Warning("node.origin_not_saved", {{"why", accepted.ToString()}});
   return absl::OkStatus();
 }
 
-// Without eras, restored queues give new messages the positions of messages that links have moved.
-absl::Status RunningServer::RenewPositions(const std::string& why) {
+absl::Status RunningServer::RenewSalt(const char* name, const std::string& why) {
   platform_.log.Info("node.may_be_restored", {{"why", why}});
   const cluster::PutGlobalParameter put{
-      {.name = broker::kRestartSaltParameter,
-       .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
+      {.name = name, .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
   while (true) {
     const absl::Status status = broker_->Submit(put);
     if (!absl::IsUnavailable(status)) return status;

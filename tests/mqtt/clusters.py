@@ -173,6 +173,23 @@ class TwoSites(MqttTest):
         self.assertEqual(payloads(client.receive_until(b"end")), [b"kept"])
         self.assertEqual(self.subscriber(sites.west.node, "t/a").receive().payload, b"kept")
 
+    def test_a_switchover_does_not_hide_a_restored_directory(self):
+        sites = Sites(settings=QUORUM)
+        with_mqtt(*sites.nodes)
+        east = self.enterContext(sites).east.node
+        self.subscriber(east, "t", "device", 2, **STORED).disconnect()
+        await_that(lambda: not east.rows("list_mqtt_sessions")[0].get("node"), "the session is offline")
+
+        def end():
+            return max(row["committed_offset"] for row in east.rows("stream_status", STATE))
+        before = end()
+        east.ctl("set_global_parameter", "internal_restore_salt", '"as after a restore"')
+        await_that(lambda: end() > before, "the session is rewritten")
+        sites.await_copy()
+        sites.switchover()
+        self.connect(sites.west.node).publish("t", b"new", 2)
+        self.assertEqual(self.connect(sites.west.node, "device", **STORED).next().type, "PUBREL")
+
     def test_sessions_survive_a_switchover_and_its_return(self):
         sites = Sites(settings=QUORUM)
         with_mqtt(*sites.nodes)

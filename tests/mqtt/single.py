@@ -390,6 +390,33 @@ class OneNode(MqttTest):
         before_end = itertools.takewhile(lambda each: each.payload != b"end", iter(reader.next, mqtt.Packet("CLOSED")))
         self.assertEqual([(each.type, each.payload) for each in before_end if each.id == held], [("PUBREL", None), ("PUBLISH", b"on")])
 
+    def test_a_restored_directory_releases_the_ids_from_after_its_copy(self):
+        node, copy = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/copy"
+        self.subscriber(node, "t", "reader", 2, **STORED).disconnect()
+        node.stop()
+        shutil.copytree(node.data, copy, ignore=shutil.ignore_patterns("*.sock"))
+        node.start()
+        self.connect(node).publish("t", b"old", 2)
+        held = self.connect(node, "reader", **STORED).next().id
+        node.kill()
+        shutil.rmtree(node.data)
+        shutil.move(copy, node.data)
+        node.start()
+        self.connect(node).publish("t", b"new", 2)
+        reader = self.connect(node, "reader", **STORED)
+        self.assertEqual(reader.next()[:2], ("PUBREL", held))
+        self.assertEqual(reader.next().payload, b"new")
+
+    def test_a_retained_message_is_routed_although_its_connection_is_reset(self):
+        node = self.start()
+        reader = self.subscriber(node, "t")
+        for number in range(10):
+            client = self.connect(node, will={"topic": "t", "payload": b"will"})
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            client.send(client.encode_publish("t", b"%d" % number, retain=True) + mqtt.packet("DISCONNECT"))
+            client.drop()
+        self.assertEqual(sorted(reader.receive().payload for _ in range(10)), [b"%d" % number for number in range(10)])
+
     def test_a_restore_does_not_append_to_the_state(self):
         node, backup = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
         self.subscriber(node, "$share/g/jobs", "worker", **STORED).disconnect()
