@@ -90,6 +90,7 @@ struct LinkSpec {
   // With `is_node_local`: equal for links of other nodes or clusters that do the same work. Empty
   // if there are none.
   std::string family{};
+  uint64_t stream = 0;     // With `is_node_local`: StreamPosition::HashOf() its source.
   bool is_paused = false;  // An operator has paused it: it is listed, but does not connect.
   uint32_t workers = 1;    // The number of links with this definition; see LinkId::worker.
   // If this text changes, a running link is restarted.

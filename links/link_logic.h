@@ -45,8 +45,8 @@ struct LinkMemory {
   uint32_t delivery_limit = 0;  // As assumed by that attempt.
   NearLimit near_limit;
   StreamPosition stream_position;
-  bool is_source_stream = false;  // The source has said so.
-  std::string last_gap;           // Describes the latest messages that a source stream has skipped.
+  std::string known_stream;  // The latest queue that the source has reported as a stream.
+  std::string last_gap;      // Describes the latest messages that a source stream has skipped.
 };
 
 // A message for an HTTP server. Valid only during the call.

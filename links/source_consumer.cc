@@ -9,7 +9,6 @@
 
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
-#include "base/text/percent_encoding.h"
 #include "base/text/text.h"
 #include "broker/messages/sections.h"
 #include "broker/ports/link_extensions.h"
@@ -425,12 +424,9 @@ void SourceConsumer::OnStreamFound() {
 }
 
 void SourceConsumer::BeginPosition() {
-  constexpr std::string_view kAddressPrefix = "/queues/";  // Of the same stream in AMQP 1.0.
-  std::string stream = options_.consumer.queue;
-  if (stream.starts_with(kAddressPrefix))
-    stream = base::DecodePercent(stream.substr(kAddressPrefix.size())).value_or(stream);
   options_.reads_by_offset = true;
-  run_->memory().stream_position.Begin(stream, options_.consumer.arguments.Find(kStreamOffset));
+  run_->memory().stream_position.Begin(options_.consumer.queue,
+                                       options_.consumer.arguments.Find(kStreamOffset));
 }
 
 void SourceConsumer::AddPosition(amqp::Table* arguments) {
@@ -463,7 +459,7 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
                           std::string(report.routing_key));
   }
   if (report.code != broker::kGapReportCode) return;
-  run_->memory().is_source_stream = KeepsStreamPositions();
+  if (KeepsStreamPositions()) run_->memory().known_stream = options_.consumer.queue;
   OnStreamFound();
   const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
   const int64_t messages =

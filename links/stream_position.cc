@@ -1,14 +1,20 @@
 #include "links/stream_position.h"
 
 #include <algorithm>
+#include <string>
 #include <variant>
 
 #include "base/crc32c.h"
+#include "base/text/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
 #include "formats/stream/offset_spec.h"
 
 namespace warren::links {
 namespace {
+
+amqp::Value StartOf(const amqp::Value* offset) {
+  return offset == nullptr ? amqp::Value("next") : *offset;
+}
 
 int64_t NextOffset(const StreamPosition::Message& known) {
   return known.offset + (known.is_settled ? 1 : 0);
@@ -20,6 +26,14 @@ uint64_t StreamPosition::DigestOf(std::string_view id, std::string_view body) {
   return broker::StableHash(id, uint64_t{body.size()} << 32 | base::Crc32c(body));
 }
 
+uint64_t StreamPosition::HashOf(std::string_view stream, const amqp::Value* offset) {
+  constexpr std::string_view kAddressPrefix = "/queues/";
+  std::string name(stream);
+  if (stream.starts_with(kAddressPrefix))
+    name = base::DecodePercent(name.substr(kAddressPrefix.size())).value_or(name);
+  return broker::StableHash(name, broker::StableHash(StartOf(offset).ToText())) | 1;
+}
+
 StreamPosition::State StreamPosition::state() const {
   State state = state_;
   if (!unsettled_.empty()) state.known = unsettled_.begin()->second;
@@ -27,9 +41,10 @@ StreamPosition::State StreamPosition::state() const {
 }
 
 void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
-  const amqp::Value start = offset == nullptr ? amqp::Value("next") : *offset;
-  const uint64_t hash = broker::StableHash(stream, broker::StableHash(start.ToText())) | 1;
-  *this = StreamPosition(hash == state_.stream ? state() : State{.stream = hash});
+  const amqp::Value start = StartOf(offset);
+  const uint64_t hash = HashOf(stream, offset);
+  *this = StreamPosition(hash == state_.stream ? state()
+                                               : State{.stream = hash, .period = state_.period});
   start_ = start;
   state_.depends_on_time = start.AsString() != nullptr && start != amqp::Value("first");
 }

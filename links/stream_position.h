@@ -26,9 +26,12 @@ class StreamPosition {
   };
   static uint64_t DigestOf(std::string_view id, std::string_view body);
 
+  // `stream` is a name, or an address of AMQP 1.0. `offset` may be null.
+  static uint64_t HashOf(std::string_view stream, const amqp::Value* offset);
+
   // The part that outlasts an attempt.
   struct State {
-    uint64_t stream = 0;           // A hash of its name and of the definition's x-stream-offset.
+    uint64_t stream = 0;           // HashOf() its name and the definition's x-stream-offset.
     bool depends_on_time = false;  // The definition's x-stream-offset does.
     // Where the first consumer began, if that depends on time. In seconds since 1970.
     std::optional<int64_t> since{};
@@ -38,6 +41,9 @@ class StreamPosition {
     // next.
     bool is_rewound = false;
     bool is_elsewhere = false;  // `known` is from other addresses, which may be the same server.
+    // The epoch of the latest failover. It is part of the link's identity, because the lost site
+    // may still store its position under the earlier one.
+    uint64_t period = 0;
     friend bool operator==(const State&, const State&) = default;
   };
   StreamPosition() = default;

@@ -119,7 +119,7 @@ void ShovelLogic::Begin(links::LinkRun* run) {
       if (!absl::IsNotFound(found.status())) return start(found);
       run_->memory().stream_position.ForgetOffsets();
       client::QueueSpec queue = QueueOf(keys_.source);
-      if ((keys_.ReadsStream() || run_->memory().is_source_stream) &&
+      if ((keys_.ReadsStream() || run_->memory().known_stream == source_queue_) &&
           !queue.arguments.Find("x-queue-type"))
         queue.arguments.Set("x-queue-type", "stream");
       commands_->DeclareQueue(std::move(queue), std::move(start));

@@ -9,8 +9,10 @@
 #include "broker/routing/stable_hash.h"
 #include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "cluster/definitions/table_json.h"
 #include "cluster/parameters/shovel.h"
 #include "links/amqp10/translated_channel.h"
+#include "links/stream_position.h"
 #include "shovel/shovel_logic.h"
 
 namespace warren::shovel {
@@ -61,8 +63,11 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.is_node_local = shovel.type == kStatic;
   ShovelData in_any_cluster = shovel;
   in_any_cluster.cluster_id.clear();
-  if (const auto family = FamilyOf(in_any_cluster))
-    spec.family = *family + shovel.keys.source.queue.value_or("");
+  spec.family = FamilyOf(in_any_cluster).value_or("");
+  const amqp::Table arguments =
+      cluster::TableFromJson(shovel.keys.consumer_arguments).value_or(amqp::Table());
+  spec.stream = links::StreamPosition::HashOf(
+      shovel.keys.source.queue.value_or(OwnQueueName(shovel)), arguments.Find("x-stream-offset"));
   spec.is_paused = shovel.keys.is_paused;
   spec.workers = shovel.keys.workers;
   spec.revision = revision;

@@ -148,9 +148,10 @@ void LinkSet::StopOutdated() {
   std::erase_if(runners_, [&](const auto& each) {
     const std::shared_ptr<LinkRunner>& runner = each.second;
     const LinkSpec* const spec = Find(each.first);
-    const bool stays =
-        spec != nullptr && MayRun(*spec) && spec->revision == runner->spec().revision &&
-        spec->birth <= runner->spec().birth && IdentityOf(*spec) == runner->spec().identity;
+    const bool stays = spec != nullptr && MayRun(*spec) &&
+                       spec->revision == runner->spec().revision &&
+                       spec->birth <= runner->spec().birth &&
+                       runner->spec().identity.starts_with(IdentityOf(*spec));
     if (stays && spec->data != runner->spec().data) runner->SetData(spec->data);
     if (!stays) outdated.push_back(runner);
     return !stays;
@@ -219,6 +220,9 @@ std::string LinkSet::IdentityOf(const LinkSpec& spec) const {
 std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec,
                                            LinkMemory memory) {
   spec.identity = IdentityOf(spec);
+  if (const uint64_t period = memory.stream_position.state().period;
+      period != 0 && !spec.is_node_local)
+    absl::StrAppend(&spec.identity, "-", period);
   return LinkRunner::Start(platform, std::move(spec), platform_.seed + ++started_,
                            std::move(memory));
 }

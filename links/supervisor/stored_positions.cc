@@ -10,6 +10,7 @@
 
 #include "amqp/uri.h"
 #include "broker/messages/message_position.h"
+#include "broker/messages/restart_salt.h"
 #include "broker/routing/stable_hash.h"
 #include "broker/settings/cluster_name.h"
 #include "cluster/access/fingerprint.h"
@@ -76,10 +77,12 @@ StoredPositions::Catalog StoredPositions::Catalog::Of(const broker::Topology& to
     if (each.name.starts_with(cluster::kLinkPositionParameterPrefix))
       catalog.parameters.emplace(each.name, each.value_json);
   });
-  for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
+  for (const char* const name :
+       {broker::kClusterIdParameter, broker::kHistoryParameter, broker::kRestoreSaltParameter}) {
     if (const cluster::GlobalParameter* const found = topology.FindGlobalParameter(name))
       catalog.history = broker::StableHash(found->value_json, catalog.history) & ~kAfterSwitchover;
   }
+  catalog.epoch = topology.site().epoch;
   catalog.link_id = broker::StableHash(broker::ClusterIdOfLinks(topology));
   const cluster::GlobalParameter* const last =
       topology.FindGlobalParameter(broker::kHistoryParameter);
@@ -113,6 +116,7 @@ std::string StoredPositions::Encode(const Record& record) {
       {"life", record.life},
       {"revision", record.revision},
       {"history", record.history},
+      {"epoch", record.epoch},
       {"link_id", record.link_id},
       {"family", record.family},
       {"vhost", record.vhost},
@@ -121,6 +125,7 @@ std::string StoredPositions::Encode(const Record& record) {
       {"stream", state.stream}};
   if (state.depends_on_time) fields["depends_on_time"] = true;
   if (state.since) fields["since"] = std::max<int64_t>(*state.since, 0);
+  if (state.period != 0) fields["period"] = state.period;
   if (state.may_be_new) fields["may_be_new"] = true;
   if (state.is_rewound) fields["is_rewound"] = true;
   if (state.is_elsewhere) fields["is_elsewhere"] = true;
@@ -148,6 +153,7 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
   Record record{.life = hash("life"),
                 .revision = static_cast<uint64_t>(number("revision").value_or(0)),
                 .history = hash("history"),
+                .epoch = hash("epoch"),
                 .link_id = hash("link_id"),
                 .family = hash("family"),
                 .vhost = hash("vhost"),
@@ -157,7 +163,8 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                           .since = number("since"),
                           .may_be_new = fields.contains("may_be_new"),
                           .is_rewound = fields.contains("is_rewound"),
-                          .is_elsewhere = fields.contains("is_elsewhere")}};
+                          .is_elsewhere = fields.contains("is_elsewhere"),
+                          .period = hash("period")}};
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
@@ -228,6 +235,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
   note_deletions(unwritten_);
   history_ = catalog.history;
   link_id_ = catalog.link_id;
+  epoch_ = catalog.epoch;
   written_.clear();
   for (const auto& [name, json] : catalog.parameters) {
     if (std::optional<Record> record = Decode(json)) written_.emplace(name, *std::move(record));
@@ -239,7 +247,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
       continue;
     const std::string moved = WithoutNode(name) + "moved";
     unwritten_[moved] = record;
-    unwritten_[moved].revision = (written_.contains(moved) ? written_.at(moved).revision : 0) + 1;
+    unwritten_[moved].revision = NextRevision(moved);
   }
   births_ = std::move(births);
   std::erase_if(unwritten_, [this](const auto& each) {
@@ -266,37 +274,42 @@ bool StoredPositions::HasEnded(const std::string& name, const Record& record) co
   return found != deleted_.end() && found->second == record.life;
 }
 
-// For a static shovel. A node that replaces another one, or that of a promoted standby, must not
-// begin at the end, or where a lost site has left its source. Nor must it return to where it was
-// before the other site ran the shovel.
+uint64_t StoredPositions::NextRevision(const std::string& name) const {
+  const std::string prefix = WithoutNode(name);
+  uint64_t highest = 0;
+  for (const auto* const records : {&written_, &unwritten_}) {
+    for (auto each = records->lower_bound(prefix);
+         each != records->end() && each->first.starts_with(prefix); ++each)
+      highest = std::max(highest, each->second.revision);
+  }
+  return highest + 1;
+}
+
+// For a static shovel: the latest record of its family. A node that replaces another one, or that
+// of a promoted standby, must not begin at the end, or where a lost site has left its source. Nor
+// must it return to where it was before the other site ran the shovel.
 const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& spec,
                                                               const Record* own) const {
+  if (own != nullptr && own->state.stream != spec.stream) own = nullptr;
   if (own != nullptr && own->history == history_) return own;
   const uint64_t family = broker::StableHash(spec.family);
-  // Earlier versions wrote no family.
-  const bool is_own_valid = own != nullptr && (own->family == family || own->family == 0);
-  const Record* best = is_own_valid ? own : nullptr;
-  const Record* stranger = own;  // For want of a better one.
-  const auto is_more_recent = [this](const Record& other, const Record* known) {
-    return known == nullptr || (known->history != history_ && other.history == history_);
-  };
+  const Record* relative = own != nullptr && own->family == family ? own : nullptr;
+  const Record* stranger = nullptr;  // Its position is better than the end of the stream.
   const std::string prefix = PrefixOfPosition(spec.id);
   for (auto each = written_.lower_bound(prefix);
        each != written_.end() && each->first.starts_with(prefix); ++each) {
     const Record& other = each->second;
-    if (spec.family.empty() || other.family != family) {
-      if (own == nullptr && other.state.depends_on_time && is_more_recent(other, stranger))
-        stranger = &other;
-      continue;
-    }
+    const bool is_related = !spec.family.empty() && other.family == family;
     // A node that ran beside this one may have had a destination of its own.
-    if (is_own_valid && other.history == own->history) continue;
-    const bool is_further = best != nullptr && best->history != history_ &&
-                            other.servers == best->servers &&
-                            OffsetOf(other.state) > OffsetOf(best->state);
-    if (is_further || (!is_own_valid && is_more_recent(other, best))) best = &other;
+    const bool ran_beside =
+        own != nullptr && own->family == family && other.history == own->history;
+    if (other.state.stream != spec.stream || ran_beside ||
+        !(is_related || other.state.depends_on_time))
+      continue;
+    const Record*& latest = is_related ? relative : stranger;
+    if (latest == nullptr || other.revision > latest->revision) latest = &other;
   }
-  return best == nullptr ? stranger : best;
+  return relative != nullptr ? relative : own != nullptr ? own : stranger;
 }
 
 StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
@@ -305,10 +318,15 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   if (spec.is_node_local) record = FindInherited(spec, record);
   if (record == nullptr) return {};
   if (const Record* const restored = FindSuperseding(name, record->state)) record = restored;
-  StreamPosition position(record->state);
-  // A switchover loses nothing, and this node may not have run its static shovel for months.
-  const bool may_be_outdated = spec.is_node_local && (history_ & kAfterSwitchover) != 0;
-  if ((record->history != history_ || record->link_id != link_id_) && !may_be_outdated)
+  // A switchover loses nothing, but an earlier promotion may have. A site that is promoted again
+  // after a false alarm keeps its history.
+  const bool is_switched = (history_ & kAfterSwitchover) != 0 && record->history != history_ &&
+                           record->epoch + 1 == epoch_;
+  StreamPosition::State state = record->state;
+  if (record->epoch != 0 && record->epoch < epoch_ && !is_switched) state.period = epoch_;
+  StreamPosition position(state);
+  if ((record->history != history_ || record->link_id != link_id_ || record->epoch != epoch_) &&
+      !(is_switched && spec.is_node_local))
     position.OnRewound();
   const Record now = RecordFor(spec.source);
   if (now.login != record->login) {
@@ -329,19 +347,17 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
   if (link == births_->end() || link->second > spec.birth) return;
   const Record* const latest = FindLatest(name);
   const uint64_t family = broker::StableHash(spec.family);
-  if (latest == nullptr || latest->state != state ||
+  if (latest == nullptr || latest->state != state || latest->epoch != epoch_ ||
       (spec.is_node_local && latest->family != family)) {
     Record record = RecordFor(spec.source);
     record.state = state;
     record.life = latest == nullptr ? rng_.Next() : latest->life;
     record.history = history_;
+    record.epoch = epoch_;
     record.link_id = link_id;
     record.family = family;
     record.vhost = cluster::Fingerprint(VhostOfLink(spec));
-    const auto written = written_.find(name);
-    const Record* const earlier =
-        latest == nullptr && written != written_.end() ? &written->second : latest;
-    record.revision = (earlier == nullptr ? 0 : earlier->revision) + 1;
+    record.revision = NextRevision(name);
     is_urgent_ = is_urgent_ || latest == nullptr || DiffersInKind(latest->state, state);
     deleted_.erase(name);
     unwritten_[name] = std::move(record);

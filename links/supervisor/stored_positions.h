@@ -33,6 +33,7 @@ class StoredPositions {
     std::map<std::string, std::string> parameters{};  // JSON by name.
     uint64_t history = 0;  // Changes when the cluster may have lost its latest messages.
     uint64_t link_id = 0;  // A hash of the id under which streams of Warren store positions.
+    uint64_t epoch = 0;    // Each promotion raises it.
   };
 
   StoredPositions(replication::NodeId self, uint64_t seed)
@@ -57,9 +58,10 @@ class StoredPositions {
 
  private:
   struct Record {
-    uint64_t life = 0;  // Random. Differs if the link was deleted and defined again.
-    uint64_t revision = 0;
+    uint64_t life = 0;      // Random. Differs if the link was deleted and defined again.
+    uint64_t revision = 0;  // Above those of all records that the link had on any node.
     uint64_t history = 0;
+    uint64_t epoch = 0;
     uint64_t link_id = 0;
     uint64_t family = 0;           // A hash of LinkSpec::family.
     uint64_t vhost = 0;            // A hash, by which a restore selects records.
@@ -75,6 +77,7 @@ class StoredPositions {
   bool IsDeleted(const std::string& name, const std::map<std::string, uint64_t>& births) const;
   bool HasEnded(const std::string& name, const Record& record) const;
   const Record* FindLatest(const std::string& name) const;
+  uint64_t NextRevision(const std::string& name) const;
   const Record* FindInherited(const LinkSpec& spec, const Record* own) const;
   const Record* FindSuperseding(const std::string& name, const StreamPosition::State& own) const;
   void DeleteRestored(const std::string& name, const StreamPosition::State& state);
@@ -84,6 +87,7 @@ class StoredPositions {
   std::optional<std::map<std::string, uint64_t>> births_;
   uint64_t history_ = 0;
   uint64_t link_id_ = 0;
+  uint64_t epoch_ = 0;
   std::map<std::string, Record> written_;
   std::map<std::string, Record> unwritten_;
   // Record::life by name. A node that learns of a deletion late must not end the next life.

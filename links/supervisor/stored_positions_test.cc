@@ -1,5 +1,6 @@
 #include "links/supervisor/stored_positions.h"
 
+#include <utility>
 #include <variant>
 
 #include "gtest/gtest.h"
@@ -16,6 +17,7 @@ class StoredPositionsTest : public ::testing::Test {
   StoredPositionsTest() {
     spec_.id = {.component = "shovel", .vhost = "/", .name = "s"};
     spec_.source.uris = {base::Secret("amqp://ann:canary@far")};
+    spec_.stream = At(0).stream;
     Publish();
   }
   static StreamPosition::State At(int64_t offset) {
@@ -154,6 +156,38 @@ TEST_F(StoredPositionsTest, AStaticShovelInheritsTheLatestPositionOfItsFamily) {
   EXPECT_EQ(inherited(), 9);
   write(third, "before an edit", 100);
   EXPECT_EQ(inherited(), 9);
+  write(a_, "f", 2);  // The stream was replaced.
+  EXPECT_EQ(inherited(), 2);
+  b_.Note(spec_, {.stream = 3, .known = {{199}}}, Moment::kRunning);  // From before an edit.
+  Write(b_);
+  EXPECT_EQ(inherited(), 2);
+}
+
+TEST_F(StoredPositionsTest, ASwitchoverDoesNotHideAnEarlierFailover) {
+  spec_.is_node_local = true;
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  catalog_.history = uint64_t{1} << 63;
+  for (const bool is_rewound : {false, true}) {
+    ++catalog_.epoch;
+    Publish();
+    EXPECT_EQ(a_.Load(spec_).state().is_rewound, is_rewound);
+  }
+}
+
+TEST_F(StoredPositionsTest, ASiteThatIsPromotedAgainIsRewoundUnderAnotherIdentity) {
+  catalog_.epoch = 1;
+  Publish();
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  catalog_.epoch = 3;
+  Publish();
+  StreamPosition::State state = a_.Load(spec_).state();
+  EXPECT_TRUE(std::exchange(state.is_rewound, false));
+  a_.Note(spec_, state, Moment::kRunning);
+  Write(a_);
+  EXPECT_FALSE(b_.Load(spec_).state().is_rewound);
+  EXPECT_EQ(b_.Load(spec_).state().period, 3U);
 }
 
 TEST_F(StoredPositionsTest, ALostWriteIsRepeatedUnlessAnotherNodeHasWritten) {

@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import shutil
 
 from tests.harness import runner
 from tests.harness.sites import SECRET, Sites
@@ -163,6 +164,28 @@ def _static(**keys):
     keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
             "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"} | keys
     return {f"warren.shovel.s.{key}": each for key, each in keys.items()}
+
+
+class RestoredDirectoryTest(ShovelTest):
+    def test_a_shovel_moves_again_what_it_had_moved_since_the_copy(self):
+        far = one_node(self.enterContext, "far")
+        self.home = node = one_node(self.enterContext, "near")
+        self.queue(far.default_client, "in", queue_type="stream")
+        self.shovel(far.uri, "amqp://", src_consumer_args={"x-stream-offset": "first"})
+        self.publish(far, "in", [LAST])
+        self.await_status(state="running")
+        self.assertEqual(self.bodies(node, "out"), [])
+        node.stop()
+        copy = shutil.copytree(node.data, node.folder / "copy", ignore=shutil.ignore_patterns("*.sock"))
+        node.start()
+        self.publish(far, "in", [b"later"])
+        await_that(lambda: re.search(r"warren-link-\w+\s+2\b", far.ctl("list_stream_tracking", "in")), "the source has the position")
+        node.kill()
+        shutil.rmtree(node.data)
+        shutil.move(copy, node.data)
+        node.start()
+        self.publish(far, "in", [LAST])
+        self.assertIn(b"later", self.bodies(node, "out") or self.bodies(node, "out"))
 
 
 class StreamWithoutOffsetTest(ShovelTest):
