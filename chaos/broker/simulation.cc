@@ -113,8 +113,12 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
         world.Add(std::make_unique<Amqp10User>(&world, world.users().size(), queue, &amqp10));
     }
     if (setup.has_mqtt) {
+      // During an alarm, the next connection with the id drops a will.
+      using Wills = mqtt_sim::Devices::Wills;
+      const bool has_alarms =
+          setup.every[static_cast<size_t>(node_sim::FaultKind::kFullDisk)] != Duration(0);
       devices.emplace(&timeline, std::bind_front(ConnectDevice, std::cref(world)),
-                      mqtt_sim::Devices::Wills::kMustArrive);
+                      has_alarms ? Wills::kMayBeDropped : Wills::kMustArrive);
       world.Await("ClientsAreAnswered", [&devices] { return devices->is_subscribed(); });
     }
     timeline.Run(Seconds(1));

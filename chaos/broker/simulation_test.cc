@@ -37,6 +37,7 @@ TEST(BrokerSimTest, ClusterSurvivesEachKindOfFault) {
     BrokerSetup setup = DrawSetup(1);
     setup.every = {};
     setup.every[kind] = Seconds(1);
+    setup.has_mqtt = false;  // For the sake of time; other seeds have it.
     const seed_runs::SeedResult result = Simulate(setup);
     const std::string name(node_sim::kFaultNames[kind]);
     EXPECT_FALSE(result.violation.has_value())
@@ -323,6 +324,7 @@ std::string ViolationOfMirrors(uint64_t seed, broker::PlantedBug bug) {
   setup.every = {};
   setup.partitions = {};
   setup.has_mirrors = true;
+  setup.has_mqtt = false;
   setup.broker.planted_bug = bug;
   const auto violation = Simulate(setup).violation;
   return violation ? violation->rule + ": " + violation->details : "";
@@ -349,7 +351,7 @@ TEST(BrokerSimTest, FindsThePlantedBugsOfAmqp10) {
       BrokerSetup setup = DrawSetup(seed);
       setup.every = {};
       setup.chaos = Seconds(3);
-      setup.has_mirrors = false;
+      setup.has_mirrors = setup.has_mqtt = false;
       setup.has_amqp10 = true;
       setup.broker.planted_bug = bug;
       violation = Simulate(setup).violation;
@@ -358,11 +360,10 @@ TEST(BrokerSimTest, FindsThePlantedBugsOfAmqp10) {
   }
 }
 
-// `./dev sim broker --planted` also has the two that need faults.
+// `./dev sim broker --planted` also has the three that need faults.
 TEST(BrokerSimTest, FindsPlantedBugsOfMqtt) {
   using broker::PlantedBug;
   for (const auto& [bug, rule] : {std::pair(PlantedBug::kMqttOldOwnerStays, "OneOwnerForEachId"),
-                                  {PlantedBug::kMqttWillStays, "WillsArriveOnce"},
                                   {PlantedBug::kMqttRetainedIsLocal, "RetainedMessagesAgree"}}) {
     std::optional<seed_runs::Violation> violation;
     for (uint64_t seed = 1; seed <= 10 && !violation; ++seed) {

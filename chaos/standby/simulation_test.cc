@@ -53,7 +53,7 @@ TEST(StandbySimTest, ClientsLoseWorkWithoutCuts) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     StandbySetup setup = DrawSetup(seed, Losses::kPlain);
     // Work is lost only if a failover finds one copy behind another, as slow disks make them.
-    setup.confirms_in_both = false;
+    setup.confirms_in_both = setup.has_mqtt = false;
     setup.wan = {.delay = Milliseconds(2), .bytes_per_second = 10'000'000};
     setup.work_time = Milliseconds(20);
     setup.promotions.assign(4, {.after = Seconds(2), .is_forced = true});
