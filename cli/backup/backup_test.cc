@@ -290,6 +290,16 @@ TEST_F(BackupTest, TheSeriesOfAnotherClusterStayAndAreNamed) {
   EXPECT_EQ(WarningsOfRestore(), warnings);
 }
 
+TEST_F(BackupTest, ASeriesFromAClockThatWasAheadDoesNotHideThatOfTheOtherSite) {
+  const LogTime today = now_;
+  now_ = LogTime(uint64_t{1} << 56);  // In two thousand years.
+  Begin({}, Snapshot());
+  now_ = today;
+  Begin({}, Snapshot(), "two");
+  EXPECT_EQ(Report().series(), 2);
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre(Names(1, "another cluster")));
+}
+
 TEST_F(BackupTest, ARestartingPieceEndsTheSeriesAndNoRetentionDeletesIt) {
   Piece rewound = Snapshot();
   rewound.restarts = true;

@@ -30,8 +30,12 @@ constexpr absl::Duration kCutAgeMax = absl::Seconds(5);  // Cuts usually follow 
 // The log times of one cluster keep their order even if its wall clock was set back.
 bool EndsEarlier(const Manifest& series, const Manifest& other, raft::LogTime until) {
   if (series.Shown(series.last) >= until) return false;
-  return series.cluster == other.cluster ? series.last < other.last
-                                         : series.Shown(series.last) < other.Shown(other.last);
+  if (series.cluster == other.cluster) return series.last < other.last;
+  // An end in the future is from a wrong clock, and must not hide a series that was begun later.
+  const raft::LogTime end = other.Shown(other.last);
+  const bool is_in_future =
+      end.value() > static_cast<uint64_t>(absl::ToUnixMicros(base::SystemClock().WallNow()));
+  return series.Shown(series.last) < end && !(is_in_future && until == raft::LogTime(UINT64_MAX));
 }
 
 // Returns whether the backup was taken from the node's cluster, or from its standby.
