@@ -65,6 +65,8 @@ class Watcher:
         is_healthy = all(_passes(node, check) for node in nodes for check in _HEALTH_CHECKS)
         confirmed_at = {queue: history.last_confirms.get(queue, (0,))[0] for queue in FLOWS}
         of_site = {queue: at for queue, at in confirmed_at.items() if FLOWS[queue].link != "in"}
+        if self._installation.is_old:  # Their clients are refused until the upgrade is complete.
+            of_site = {queue: at for queue, at in of_site.items() if FLOWS[queue].protocol not in ("amqp10", "mqtt")}
 
         def arrival(queue):
             """A link has nothing to do unless its publisher gets confirms."""
