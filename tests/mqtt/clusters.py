@@ -222,6 +222,8 @@ class AtSize(WithCluster):
         reader, began = self.subscriber(self.b, "3/#", qos=0), time.monotonic()
         self.assertEqual(len({reader.next().topic for _ in range(100_000)}), 100_000)
         print(f"100,000 retained messages took {time.monotonic() - began:.1f} s")
+        for payload in [bytes(500_000)] * 400 + [b"last"]:  # The rows are copied when half of the stream is obsolete.
+            self.assertLess(writer.publish("0/0", payload, retain=True), 0x80)
         await_that(lambda: all(row["first_offset"] > 0 for row in self.a.rows("stream_status", STATE)), "the stream is compacted", 200, 2)
         for node in self.nodes.values():
             node.kill()
