@@ -72,6 +72,36 @@ class WithRecovery(formation.WithThreeSeeds):
         return [row["severity"] for row in rows if row["kind"] == "second_cluster"]
 
 
+class CopiesOfDifferentTimesTest(WithRecovery):
+    def test_the_newest_copy_reports_the_contradiction_and_can_continue_alone(self):
+        a, b, c = self.a, self.b, self.c
+
+        def take_snapshot(node):
+            node.group.freeze()
+            shutil.copytree(node.data, f"{self.saved}/{node.name}", ignore=shutil.ignore_patterns("*.sock", "reserve"))
+            node.group.thaw()
+
+        self.nodes.await_votes()
+        take_snapshot(b)
+        take_snapshot(c)
+        for name in ("first", "second", "third"):  # A replica stores its commit index with later entries.
+            a.ctl("add_vhost", name)
+        take_snapshot(a)
+        for node in (a, b, c):
+            node.kill()
+        for node in (a, b, c):
+            self.restore_disk(node)
+        self.start(b, c)
+        a.launch()
+        a.await_log("restored from copies of different times")
+        for node in (a, b, c):
+            node.kill()
+        self.restore_disk(a)
+        a.launch()
+        self.recover(a, "b,c")
+        self.assertIn("third", a.ctl("list_vhosts"))
+
+
 class RemovedNodeTest(WithRecovery):
     def test_recovering_a_removed_node_does_not_stop_its_cluster(self):
         a, c = self.a, self.c

@@ -1,6 +1,7 @@
 #include "replication/host/group/group.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -16,6 +17,26 @@ namespace warren::replication {
 namespace {
 
 constexpr size_t kReplayBytesPerRead = size_t{1} << 20;  // Bytes per read.
+
+// Returns an entry of the leader that differs from a committed one. Raft rules that out, unless a
+// majority has lost entries without noticing. The core would acknowledge it without comparing.
+std::optional<raft::EntryId> FindContradiction(const raft::Core& core,
+                                               const raft::Message& message) {
+  if (message.type != raft::MessageType::kAppend || message.term < core.term()) return std::nullopt;
+  const raft::Index commit = core.commit();
+  const auto contradicts = [&core, commit](raft::EntryId id) {
+    if (id.index > commit || id.term == raft::Term()) return false;
+    const std::optional<raft::Term> own = core.TermAt(id.index);
+    return own ? *own != id.term : id.term > core.TermAt(commit).value_or(id.term);
+  };
+  const raft::EntryId previous{.index = message.index, .term = message.log_term};
+  if (contradicts(previous)) return previous;
+  for (const raft::Entry& entry : message.entries) {
+    if (entry.id.index > commit) break;
+    if (contradicts(entry.id)) return entry.id;
+  }
+  return std::nullopt;
+}
 
 // The seed for election timeouts: different for each member and each start.
 uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
@@ -214,6 +235,12 @@ void Group::OnRaft(const raft::Message& message) {
   if (!IsRunning()) return;
   ports_->Touch(id_);
   if (IsStalled(self()) || IsOutdated()) return ReceiveWhileStalled(message);
+  if (const std::optional<raft::EntryId> entry = FindContradiction(*core_, message)) {
+    return Fail(absl::DataLossError(absl::StrCat(
+        "this replica has committed another entry ", entry->index.value(),
+        " than its leader. The nodes were probably restored from copies of different times; see "
+        "'Back up the data directory' in docs/operations.md")));
+  }
   Step(raft::Received{message});
   if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
 }
