@@ -108,6 +108,7 @@ void PublishingLink::CheckPermissions() {
 }
 
 void PublishingLink::OnQueueDeleted() {
+  session().local_transactions().DoomDeliveriesOf(handle());
   Fail({Condition::kResourceDeleted, absl::StrCat("queue '", target_->key, "' was deleted")});
 }
 
@@ -293,7 +294,7 @@ void PublishingLink::SendInTransaction(const Delivery& delivery, const ClientMes
   if (state != Publisher::State::kReady)
     session().AwaitPublisher(Guard([this, delivery] { Publish(delivery); }));
   if (state == Publisher::State::kAwaitsAccess) return;
-  session().local_transactions().OnArrived(*delivery.transaction);
+  session().local_transactions().OnArrived(*delivery.transaction, handle());
   const bool is_routed = transaction->messages.size() > before ||
                          (message.exchange.empty() && IsReplyQueue(message.routing_key));
   Settle(delivery, [&](Writer& writer) {

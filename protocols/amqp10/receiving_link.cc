@@ -84,7 +84,8 @@ std::optional<ReceivingLink::Delivery> ReceivingLink::BeginDelivery(const Transf
 }
 
 void ReceivingLink::OnAborted(const Delivery& delivery) {
-  if (delivery.transaction) session().local_transactions().OnArrived(*delivery.transaction);
+  if (delivery.transaction)
+    session().local_transactions().OnArrived(*delivery.transaction, handle());
 }
 
 bool ReceivingLink::HasAllowedSize(uint64_t bytes) {

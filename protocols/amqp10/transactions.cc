@@ -30,9 +30,11 @@ void LocalTransactions::Expect(const std::string& id) {
   ++found->second.expected;
 }
 
-void LocalTransactions::OnArrived(const std::string& id) {
+void LocalTransactions::OnArrived(const std::string& id, uint32_t handle) {
   const auto found = open_.find(id);
-  if (found != open_.end() && found->second.expected > 0) --found->second.expected;
+  if (found == open_.end()) return;
+  if (found->second.expected > 0) --found->second.expected;
+  found->second.publishers.insert(handle);
 }
 
 uint64_t LocalTransactions::OnDisposition(DeliveryRange range, bool is_settled) {
@@ -49,6 +51,7 @@ void LocalTransactions::Doom(const std::string& id) {
 void LocalTransactions::DoomDeliveriesOf(uint32_t handle) {
   for (auto& [id, transaction] : open_)
     transaction.is_doomed |=
+        transaction.publishers.contains(handle) ||
         std::ranges::count(transaction.retired, std::optional(handle), &Retired::handle) > 0;
 }
 
@@ -107,6 +110,7 @@ void LocalTransactions::ForgetLink(uint32_t handle) {
   std::vector<std::string> declared;
   for (auto& [id, transaction] : open_) {
     if (transaction.coordinator == handle) declared.push_back(id);
+    transaction.publishers.erase(handle);
     for (Retired& each : transaction.retired) {
       if (each.handle == handle) each.handle.reset();
     }
