@@ -325,8 +325,7 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   StreamPosition::State state = record->state;
   if (record->epoch != 0 && record->epoch < epoch_ && !is_switched) state.period = epoch_;
   StreamPosition position(state);
-  if ((record->history != history_ || record->link_id != link_id_ || record->epoch != epoch_) &&
-      !(is_switched && spec.is_node_local))
+  if (record->history != history_ || record->link_id != link_id_ || record->epoch != epoch_)
     position.OnRewound();
   const Record now = RecordFor(spec.source);
   if (now.login != record->login) {

@@ -163,16 +163,14 @@ TEST_F(StoredPositionsTest, AStaticShovelInheritsTheLatestPositionOfItsFamily) {
   EXPECT_EQ(inherited(), 2);
 }
 
-TEST_F(StoredPositionsTest, ASwitchoverDoesNotHideAnEarlierFailover) {
+TEST_F(StoredPositionsTest, ASwitchoverDoesNotHideAnEarlierLoss) {
   spec_.is_node_local = true;
   a_.Note(spec_, At(1), Moment::kRunning);
   Write(a_);
-  catalog_.history = uint64_t{1} << 63;
-  for (const bool is_rewound : {false, true}) {
-    ++catalog_.epoch;
-    Publish();
-    EXPECT_EQ(a_.Load(spec_).state().is_rewound, is_rewound);
-  }
+  catalog_.history = uint64_t{1} << 63;  // It may have changed twice.
+  ++catalog_.epoch;
+  Publish();
+  EXPECT_TRUE(a_.Load(spec_).state().is_rewound);
 }
 
 TEST_F(StoredPositionsTest, ASiteThatIsPromotedAgainIsRewoundUnderAnotherIdentity) {

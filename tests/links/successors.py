@@ -222,7 +222,7 @@ class StaticShovelTest(ShovelTest):
         sites.switchover()
         self.queue(far.default_client, "out")
         self.assertEqual(self.bodies(far, "out"), [b"backlog"])
-        self.await_positions(sites.west.node, 2)
+        await_that(lambda: re.search(r'"offset\W+1,[^}]*is_settled', sites.west.node.ctl("list_global_parameters")), "the position is stored")
         sites.await_copy()
         sites.switchover()
         self.publish(self.home, "stream", [LAST])
