@@ -314,6 +314,7 @@ void SourceConsumer::Consume() {
       [this](const absl::StatusOr<client::Reply>& reply) {
         if (!reply.ok()) return Fail(reply.status());
         if (reply->name.empty()) return run_->Fail(absl::InternalError("the consumer has no tag"));
+        if (options_.reads_by_offset) run_->memory().stream_position.OnConsuming(run_->WallNow());
         const std::string replaced = std::exchange(tag_, reply->name);
         replaced.empty() ? OnChanged() : Cancel(replaced);
       });
@@ -405,7 +406,7 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
     ReportGap(first, *offset - first,
               "retention has removed them; some may not have been messages");
   }
-  position.OnDelivered(message.tag.value(), delivered);
+  position.OnDelivered(message.tag.value(), delivered, run_->WallNow());
   if (finding != Finding::kSettled) return true;
   position.OnSettled(message.tag.value());
   if (Acknowledges()) {
@@ -434,6 +435,10 @@ void SourceConsumer::AddPosition(amqp::Table* arguments) {
   if (const auto start = position.FindStartAtWarren(); start && KeepsStreamPositions()) {
     arguments->Set(broker::kLinkStartArgument, *start);
     if (position.state().is_rewound) arguments->Set(broker::kLinkRewindArgument, true);
+  }
+  if (const auto latest = position.FindLatestStart(); KeepsStreamPositions()) {
+    if (latest.offset) arguments->Set(broker::kLinkLatestArgument, *latest.offset);
+    if (latest.time) arguments->Set(broker::kLinkLatestTimeArgument, *latest.time);
   }
   // If that is another stream and a shorter one, the broker would deliver nothing.
   if (position.state().is_elsewhere && !KeepsStreamPositions()) position.ForgetOffsets();

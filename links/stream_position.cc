@@ -12,12 +12,18 @@
 namespace warren::links {
 namespace {
 
+constexpr int64_t kClockDifferenceMaxSeconds = 5;
+
 amqp::Value StartOf(const amqp::Value* offset) {
   return offset == nullptr ? amqp::Value("next") : *offset;
 }
 
 int64_t NextOffset(const StreamPosition::Message& known) {
   return known.offset + (known.is_settled ? 1 : 0);
+}
+
+amqp::Value TimeValue(int64_t seconds) {
+  return amqp::Value(amqp::Timestamp{static_cast<uint64_t>(std::max<int64_t>(seconds, 0))});
 }
 
 }  // namespace
@@ -50,12 +56,7 @@ void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
 }
 
 std::optional<amqp::Value> StreamPosition::FindStartInNewStream() const {
-  constexpr int64_t kClockDifferenceMaxSeconds = 5;
-  if (state_.since) {
-    const int64_t seconds = std::max(*state_.since, kClockDifferenceMaxSeconds);
-    return amqp::Value(
-        amqp::Timestamp{static_cast<uint64_t>(seconds - kClockDifferenceMaxSeconds)});
-  }
+  if (state_.since) return TimeValue(*state_.since - kClockDifferenceMaxSeconds);
   if ((state_.may_be_new || state_.known) && start_.AsInteger()) return amqp::Value("first");
   return std::nullopt;
 }
@@ -71,6 +72,12 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
   return std::nullopt;
 }
 
+// Unless a delivery follows at once, the link is at the end of the stream.
+void StreamPosition::OnConsuming(absl::Time now) {
+  if (!state_.read_until && !state_.known)
+    state_.read_until = absl::ToUnixSeconds(now) - kClockDifferenceMaxSeconds;
+}
+
 StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
   const std::optional<Message> known = Awaited();
   if (!known) return Finding::kNew;
@@ -81,11 +88,13 @@ StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
   return known->is_settled ? Finding::kSettled : Finding::kNew;
 }
 
-void StreamPosition::OnDelivered(uint64_t tag, const Message& delivered) {
+void StreamPosition::OnDelivered(uint64_t tag, const Message& delivered, absl::Time now) {
   unsettled_.emplace_hint(unsettled_.end(), tag, delivered);
   has_delivery_ = true;
+  state_.read_until = absl::ToUnixSeconds(now) + 1;
+  state_.forgotten.reset();
   state_.known = {.offset = delivered.offset, .digest = delivered.digest, .is_settled = true};
-  state_.is_rewound = state_.is_elsewhere = false;
+  state_.is_rewound = state_.is_elsewhere = state_.may_be_restored = false;
 }
 
 void StreamPosition::OnOtherLogin(bool has_same_server) {
@@ -100,7 +109,20 @@ std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
   return !start && state_.is_rewound && !state_.depends_on_time ? start_ : start;
 }
 
+StreamPosition::LatestStart StreamPosition::FindLatestStart() const {
+  LatestStart latest;
+  if (!state_.may_be_restored) return latest;
+  if (state_.read_until) latest.time = TimeValue(*state_.read_until);
+  if (const auto next = state_.known ? NextOffset(*state_.known) : state_.forgotten) {
+    latest.offset = amqp::Value(*next);
+  } else if (!state_.read_until) {
+    latest.offset = FindStartInNewStream().value_or(start_);
+  }
+  return latest;
+}
+
 void StreamPosition::ForgetOffsets() {
+  if (const std::optional<Message> known = state().known) state_.forgotten = NextOffset(*known);
   state_.may_be_new = state_.may_be_new || state_.known.has_value();
   state_.known.reset();
   unsettled_.clear();

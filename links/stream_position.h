@@ -44,6 +44,10 @@ class StreamPosition {
     // The epoch of the latest failover. It is part of the link's identity, because the lost site
     // may still store its position under the earlier one.
     uint64_t period = 0;
+    // No message that the stream has stored since this time was delivered. In seconds since 1970.
+    std::optional<int64_t> read_until{};
+    std::optional<int64_t> forgotten{};  // The next offset before ForgetOffsets().
+    bool may_be_restored = false;        // See OnRestart(). Until the next delivery.
     friend bool operator==(const State&, const State&) = default;
   };
   StreamPosition() = default;
@@ -56,6 +60,7 @@ class StreamPosition {
   void Begin(std::string_view stream, const amqp::Value* offset);
   // Returns the x-stream-offset for a consumer that starts now; nullopt for that of the definition.
   std::optional<amqp::Value> OnConsume(absl::Time now);
+  void OnConsuming(absl::Time now);  // The source has accepted the consumer.
 
   // Returns the known message until the attempt has had a delivery.
   std::optional<Message> Awaited() const { return has_delivery_ ? std::nullopt : state_.known; }
@@ -67,7 +72,8 @@ class StreamPosition {
   };
   // Call before OnDelivered() if the consumer has asked for the known message.
   Finding Check(const Message& delivered) const;
-  void OnDelivered(uint64_t tag, const Message& delivered);  // Tags increase within an attempt.
+  // Tags increase within an attempt.
+  void OnDelivered(uint64_t tag, const Message& delivered, absl::Time now);
   void OnSettled(uint64_t tag) { unsettled_.erase(tag); }
   // The stream may have been deleted, and the offsets of its successor begin again. If it was not,
   // messages are repeated.
@@ -77,6 +83,16 @@ class StreamPosition {
   void OnOtherLogin(bool has_same_server);
   // The link's cluster may have lost the latest moved messages.
   void OnRewound() { state_.is_rewound = true; }
+  // The node has started since this position was stored. It cannot tell whether the whole cluster
+  // was started from snapshots of its volumes, and so lacks messages that the link has moved.
+  void OnRestart() { state_.may_be_restored = true; }
+  // The latest start that skips nothing after such a restore. The time matters if the stream has
+  // been replaced since.
+  struct LatestStart {
+    std::optional<amqp::Value> offset{};
+    std::optional<amqp::Value> time{};
+  };
+  LatestStart FindLatestStart() const;
   // Returns where the link begins if it is rewound, or if Warren has no position for it; nullopt
   // for the x-stream-offset of the definition. A missing position means that the stream is new.
   std::optional<amqp::Value> FindStartAtWarren() const;

@@ -20,9 +20,9 @@ TEST(StreamPositionTest, AnAttemptBeginsAtTheOldestUnsettledMessage) {
   StreamPosition position;
   position.Begin("log", &first);
   EXPECT_EQ(position.OnConsume(kFirstConsume), std::nullopt);
-  position.OnDelivered(1, At(40));
-  position.OnDelivered(2, At(42));
-  position.OnDelivered(3, At(43));
+  position.OnDelivered(1, At(40), kFirstConsume);
+  position.OnDelivered(2, At(42), kFirstConsume);
+  position.OnDelivered(3, At(43), kFirstConsume);
   position.OnSettled(1);
   position.OnSettled(3);
   EXPECT_EQ(position.OnConsume(kFirstConsume), amqp::Value(int64_t{44}));
@@ -39,7 +39,7 @@ TEST(StreamPositionTest, AnAttemptBeginsAtTheOldestUnsettledMessage) {
 TEST(StreamPositionTest, TheLatestMessageShowsWhetherTheStreamIsTheSame) {
   StreamPosition position;
   position.Begin("log", nullptr);
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   position.OnSettled(1);
   position.Begin("log", nullptr);
   EXPECT_EQ(position.OnConsume(kFirstConsume), amqp::Value(int64_t{40}));
@@ -49,7 +49,7 @@ TEST(StreamPositionTest, TheLatestMessageShowsWhetherTheStreamIsTheSame) {
   EXPECT_EQ(position.Check(At(39)), Finding::kReplaced);
   EXPECT_EQ(position.Check(At(41)), Finding::kNew);
   EXPECT_EQ(position.Check(At(42)), Finding::kAfterGap);
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   EXPECT_EQ(position.Check(At(45)), Finding::kNew);
 }
 
@@ -64,7 +64,7 @@ TEST(StreamPositionTest, WithoutAnOffsetALinkContinuesAtTheTimeOfItsStart) {
   EXPECT_EQ(position.OnConsume(kFirstConsume), std::nullopt);
   position.Begin("log", nullptr);
   EXPECT_EQ(position.OnConsume(kFirstConsume + absl::Hours(1)), amqp::Value(amqp::Timestamp{995}));
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   position.ForgetOffsets();
   EXPECT_EQ(position.OnConsume(kFirstConsume + absl::Hours(2)), amqp::Value(amqp::Timestamp{995}));
 }
@@ -82,7 +82,7 @@ TEST(StreamPositionTest, ANumberDoesNotApplyToTheSuccessorOfAStream) {
   StreamPosition position;
   position.Begin("log", &number);
   EXPECT_EQ(position.FindStartAtWarren(), std::nullopt);
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   EXPECT_EQ(position.FindStartAtWarren(), amqp::Value("first"));
   position.ForgetOffsets();
   EXPECT_EQ(position.OnConsume(kFirstConsume), amqp::Value("first"));
@@ -92,7 +92,7 @@ TEST(StreamPositionTest, AnotherServerIsAskedForTheKnownMessageOnlyInsteadOfItsE
   for (const amqp::Value& start : {amqp::Value("next"), amqp::Value("first")}) {
     StreamPosition position;
     position.Begin("log", &start);
-    position.OnDelivered(1, At(40));
+    position.OnDelivered(1, At(40), kFirstConsume);
     position.OnSettled(1);
     position.OnOtherLogin(/*has_same_server=*/false);
     position.OnOtherLogin(/*has_same_server=*/true);
@@ -107,7 +107,7 @@ TEST(StreamPositionTest, ANumberDoesNotApplyToAnotherServer) {
   const amqp::Value number(int64_t{40});
   StreamPosition position;
   position.Begin("log", &number);
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   position.OnOtherLogin(/*has_same_server=*/false);
   EXPECT_EQ(position.FindStartAtWarren(), amqp::Value("first"));
 }
@@ -121,11 +121,28 @@ TEST(StreamPositionTest, ALinkThatHadMovedNothingIsRewoundToItsStart) {
   EXPECT_EQ(position.FindStartAtWarren(), first);
 }
 
+TEST(StreamPositionTest, ARestartRepeatsLittleAlsoAfterTheOffsetsWereForgotten) {
+  const amqp::Value first("first");
+  StreamPosition position;
+  position.Begin("log", &first);
+  position.OnRestart();
+  EXPECT_EQ(position.FindLatestStart().offset, first);
+  position.OnConsuming(kFirstConsume);
+  EXPECT_EQ(position.FindLatestStart().offset, std::nullopt);
+  EXPECT_EQ(position.FindLatestStart().time, amqp::Value(amqp::Timestamp{995}));
+  position.OnDelivered(1, At(40), kFirstConsume + absl::Seconds(500));
+  position.OnSettled(1);
+  position.ForgetOffsets();
+  position.OnRestart();
+  EXPECT_EQ(position.FindLatestStart().offset, amqp::Value(int64_t{41}));
+  EXPECT_EQ(position.FindLatestStart().time, amqp::Value(amqp::Timestamp{1501}));
+}
+
 TEST(StreamPositionTest, AnotherStreamHasNoPosition) {
   StreamPosition position;
   position.Begin("log", nullptr);
   position.OnConsume(kFirstConsume);
-  position.OnDelivered(1, At(40));
+  position.OnDelivered(1, At(40), kFirstConsume);
   position.Begin("other", nullptr);
   EXPECT_TRUE(position.empty());
 }

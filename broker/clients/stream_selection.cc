@@ -65,6 +65,11 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
       const amqp::Value* const rewind = arguments.Find(kLinkRewindArgument);
       selection.is_rewound = rewind != nullptr && rewind->AsBool().value_or(false);
     }
+    for (const std::string_view argument : {kLinkLatestArgument, kLinkLatestTimeArgument}) {
+      const amqp::Value* const latest = arguments.Find(argument);
+      const auto limit = stream::OffsetSpecOf(latest, {absl::ToUnixMillis(platform.wall_now())});
+      if (latest != nullptr && limit) selection.resume_limits.push_back(*limit);
+    }
     const amqp::Value* const family = arguments.Find(kLinkFamilyArgument);
     if (family != nullptr && family->AsString() != nullptr)
       selection.else_resume_as = name_of(cluster::Fingerprint(user, *family->AsString()));

@@ -8,8 +8,7 @@ namespace warren::broker {
 // A global parameter with a random value. Like kHistoryParameter, it keeps other queues from taking
 // new messages for duplicates. Unlike that one, it does not say that messages were lost.
 inline constexpr char kRestartSaltParameter[] = "internal_restart_salt";
-// The same for state that others may have from after the copy: the packet ids of MQTT clients, and
-// the positions that the sources of links store.
+// The same for the packet ids that MQTT clients may have from after the copy.
 inline constexpr char kRestoreSaltParameter[] = "internal_restore_salt";
 inline constexpr size_t kRestartSaltBytesMax = 16;
 

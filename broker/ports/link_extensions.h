@@ -31,6 +31,9 @@ inline constexpr std::string_view kLinkFamilyArgument = "x-warren-link-family";
 inline constexpr std::string_view kLinkStartArgument = "x-warren-link-start";
 // Consumer argument, true: the link begins at kLinkStartArgument although it has a position.
 inline constexpr std::string_view kLinkRewindArgument = "x-warren-link-rewind";
+// Consumer arguments, like x-stream-offset: the link begins there if its stored position is later.
+inline constexpr std::string_view kLinkLatestArgument = "x-warren-link-latest";
+inline constexpr std::string_view kLinkLatestTimeArgument = "x-warren-link-latest-time";
 
 // Consumer argument, true: the consumer receives no messages. With kLinkArgument, it makes the
 // messages of the link's earlier consumers ready, so that the link can count them.

@@ -56,6 +56,7 @@ struct StreamSelection {
   // position.
   std::string else_resume_as = {};
   bool is_rewound = false;  // The consumer begins at `start` although a position is stored.
+  std::vector<stream::OffsetSpec> resume_limits = {};  // Each replaces a later stored position.
   LinkOwner owner = {};
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "broker/messages/message.h"
 #include "formats/amqp10/conversion/envelope.h"
@@ -16,6 +17,11 @@ constexpr uint64_t kStepsPerMessage = 50;
 constexpr uint64_t kStepsPerRecord = 2;
 constexpr uint64_t kStepsPerParsedByte = 2;
 constexpr uint64_t kStepsPerTurn = 400'000;
+
+StreamSubscription::End EndFor(const absl::Status& error) {
+  return absl::IsNotFound(error) ? StreamSubscription::End::kDeleted
+                                 : StreamSubscription::End::kUnavailable;
+}
 
 }  // namespace
 
@@ -37,14 +43,27 @@ void MessageConsumer::ResumeAs(const std::string& name) {
       !selection_.else_resume_as.empty() && name != selection_.else_resume_as;
   auto on_found = [this, has_other_name](const absl::StatusOr<std::optional<uint64_t>>& stored) {
     if (subscription_ == nullptr) return;
-    if (stored.ok() && !*stored && has_other_name) return ResumeAs(selection_.else_resume_as);
-    if (stored.ok() && *stored) resumed_at_ = stream::Offset(**stored);
-    if (stored.ok()) return StartAt(resumed_at_ ? *resumed_at_ : selection_.start);
-    OnEnd(absl::IsNotFound(stored.status()) ? StreamSubscription::End::kDeleted
-                                            : StreamSubscription::End::kUnavailable);
+    if (!stored.ok()) return OnEnd(EndFor(stored.status()));
+    if (*stored) return ResumeAt(stream::Offset(**stored));
+    has_other_name ? ResumeAs(selection_.else_resume_as) : StartAt(selection_.start);
   };
   platform_.handle->AsStream()->FindTracked(StreamHandle::Tracked::kOffset, name,
                                             lifetime_.Guard(on_found));
+}
+
+void MessageConsumer::ResumeAt(stream::Offset position) {
+  if (selection_.resume_limits.empty()) {
+    resumed_at_ = position;
+    return StartAt(position);
+  }
+  const stream::OffsetSpec limit = selection_.resume_limits.back();
+  selection_.resume_limits.pop_back();
+  auto apply = [this, position](const absl::StatusOr<stream::Offset>& latest) {
+    if (subscription_ == nullptr) return;
+    latest.ok() ? ResumeAt(std::min(position, *latest)) : OnEnd(EndFor(latest.status()));
+  };
+  if (const auto* const offset = std::get_if<stream::Offset>(&limit)) return apply(*offset);
+  platform_.handle->AsStream()->Locate(limit, lifetime_.Guard(apply));
 }
 
 void MessageConsumer::StartAt(const stream::OffsetSpec& start) {

@@ -44,6 +44,7 @@ class MessageConsumer final : private StreamSubscription::Listener {
   void OnEnd(StreamSubscription::End why) override;
 
   void ResumeAs(const std::string& name);
+  void ResumeAt(stream::Offset position);
   void StartAt(const stream::OffsetSpec& start);
   // Returns the next message, and sets its bytes and its era. Adds its work to `steps`.
   std::optional<stream::Record> NextRecord(base::Bytes* message, queue::Era* era, uint64_t* steps);

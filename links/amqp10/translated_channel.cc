@@ -327,7 +327,9 @@ void TranslatedChannel::Consume(const amqp::BasicConsume& method) {
                       {broker::kLinkArgument, broker::kLinkArgument},
                       {broker::kLinkFamilyArgument, broker::kLinkFamilyArgument},
                       {broker::kLinkStartArgument, broker::kLinkStartArgument},
-                      {broker::kLinkRewindArgument, broker::kLinkRewindArgument}},
+                      {broker::kLinkRewindArgument, broker::kLinkRewindArgument},
+                      {broker::kLinkLatestArgument, broker::kLinkLatestArgument},
+                      {broker::kLinkLatestTimeArgument, broker::kLinkLatestTimeArgument}},
                      false)});
   if (!link) return Close(ReplyCode::kResourceError, "the server allows too few links");
   consumers_[link->handle] = {.address = address,

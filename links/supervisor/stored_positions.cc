@@ -10,7 +10,6 @@
 
 #include "amqp/uri.h"
 #include "broker/messages/message_position.h"
-#include "broker/messages/restart_salt.h"
 #include "broker/routing/stable_hash.h"
 #include "broker/settings/cluster_name.h"
 #include "cluster/access/fingerprint.h"
@@ -48,24 +47,27 @@ int64_t OffsetOf(const StreamPosition::State& state) {
   return state.known ? state.known->offset : -1;
 }
 
+amqp::Uri UriOf(const Endpoint& end) {
+  return end.uris.size() == 0 ? amqp::Uri()
+                              : amqp::ParseUri(end.uris[0].Reveal()).value_or(amqp::Uri());
+}
+
 // A static shovel belongs to the vhost of its destination, unless only its source is in this
 // cluster.
 std::string VhostOfLink(const LinkSpec& spec) {
   if (!spec.is_node_local) return spec.id.vhost;
-  const auto uri_of = [](const Endpoint& end) {
-    return end.uris.size() == 0 ? amqp::Uri()
-                                : amqp::ParseUri(end.uris[0].Reveal()).value_or(amqp::Uri());
-  };
-  const bool is_outgoing = uri_of(spec.source).host.empty() &&
-                           (spec.destination.is_http || !uri_of(spec.destination).host.empty());
+  const bool is_outgoing = UriOf(spec.source).host.empty() &&
+                           (spec.destination.is_http || !UriOf(spec.destination).host.empty());
   const Endpoint& end = is_outgoing ? spec.source : spec.destination;
-  return uri_of(end).vhost.value_or(end.vhost);
+  return UriOf(end).vhost.value_or(end.vhost);
 }
 
 // Returns true unless the link has only advanced.
 bool DiffersInKind(StreamPosition::State before, const StreamPosition::State& now) {
-  if (before.known && now.known && before.known->offset <= now.known->offset)
+  if (before.known && now.known && before.known->offset <= now.known->offset) {
     before.known = now.known;
+    before.read_until = now.read_until;
+  }
   return before != now;
 }
 
@@ -77,8 +79,7 @@ StoredPositions::Catalog StoredPositions::Catalog::Of(const broker::Topology& to
     if (each.name.starts_with(cluster::kLinkPositionParameterPrefix))
       catalog.parameters.emplace(each.name, each.value_json);
   });
-  for (const char* const name :
-       {broker::kClusterIdParameter, broker::kHistoryParameter, broker::kRestoreSaltParameter}) {
+  for (const char* const name : {broker::kClusterIdParameter, broker::kHistoryParameter}) {
     if (const cluster::GlobalParameter* const found = topology.FindGlobalParameter(name))
       catalog.history = broker::StableHash(found->value_json, catalog.history) & ~kAfterSwitchover;
   }
@@ -125,6 +126,9 @@ std::string StoredPositions::Encode(const Record& record) {
       {"stream", state.stream}};
   if (state.depends_on_time) fields["depends_on_time"] = true;
   if (state.since) fields["since"] = std::max<int64_t>(*state.since, 0);
+  if (state.read_until) fields["read_until"] = std::max<int64_t>(*state.read_until, 0);
+  if (state.forgotten) fields["forgotten"] = *state.forgotten;
+  if (state.may_be_restored) fields["may_be_restored"] = true;
   if (state.period != 0) fields["period"] = state.period;
   if (state.may_be_new) fields["may_be_new"] = true;
   if (state.is_rewound) fields["is_rewound"] = true;
@@ -164,7 +168,10 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                           .may_be_new = fields.contains("may_be_new"),
                           .is_rewound = fields.contains("is_rewound"),
                           .is_elsewhere = fields.contains("is_elsewhere"),
-                          .period = hash("period")}};
+                          .period = hash("period"),
+                          .read_until = number("read_until"),
+                          .forgotten = number("forgotten"),
+                          .may_be_restored = fields.contains("may_be_restored")}};
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
@@ -236,9 +243,14 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
   history_ = catalog.history;
   link_id_ = catalog.link_id;
   epoch_ = catalog.epoch;
-  written_.clear();
+  const std::map<std::string, Record> before = std::exchange(written_, {});
   for (const auto& [name, json] : catalog.parameters) {
-    if (std::optional<Record> record = Decode(json)) written_.emplace(name, *std::move(record));
+    std::optional<Record> record = Decode(json);
+    if (!record) continue;
+    const auto old = before.find(name);
+    record->precedes_process = !births_ || (old != before.end() && old->second.precedes_process &&
+                                            old->second.revision == record->revision);
+    written_.emplace(name, *std::move(record));
   }
   if (!births_) note_deletions(written_);
   // A static shovel may be on its way to another node, and must not begin at the end there.
@@ -247,6 +259,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
       continue;
     const std::string moved = WithoutNode(name) + "moved";
     unwritten_[moved] = record;
+    unwritten_[moved].state.may_be_restored = true;
     unwritten_[moved].revision = NextRevision(moved);
   }
   births_ = std::move(births);
@@ -327,6 +340,8 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   StreamPosition position(state);
   if (record->history != history_ || record->link_id != link_id_ || record->epoch != epoch_)
     position.OnRewound();
+  // A stream of this cluster would have been restored too.
+  if (record->precedes_process && !UriOf(spec.source).host.empty()) position.OnRestart();
   const Record now = RecordFor(spec.source);
   if (now.login != record->login) {
     position.OnOtherLogin(std::ranges::any_of(

@@ -68,6 +68,7 @@ class StoredPositions {
     uint64_t login = 0;            // A hash of the user and of the URIs of the source.
     std::set<uint64_t> servers{};  // Hashes of host, port and virtual host.
     StreamPosition::State state{};
+    bool precedes_process = false;  // Not stored.
   };
   static Record RecordFor(const Endpoint& source);
   static std::string Encode(const Record& record);

@@ -173,6 +173,19 @@ TEST_F(StoredPositionsTest, ASwitchoverDoesNotHideAnEarlierLoss) {
   EXPECT_TRUE(a_.Load(spec_).state().is_rewound);
 }
 
+TEST_F(StoredPositionsTest, APositionFromBeforeTheProcessLimitsThatOfAnotherCluster) {
+  a_.Note(spec_, At(1), Moment::kRunning);
+  Write(a_);
+  EXPECT_EQ(b_.Load(spec_).FindLatestStart().offset, std::nullopt);
+  StoredPositions restarted(replication::NodeId(3), 7);
+  for (int i = 0; i < 2; ++i) restarted.OnCatalog(catalog_, {spec_});
+  EXPECT_EQ(restarted.Load(spec_).FindLatestStart().offset, amqp::Value(int64_t{2}));
+  a_.Note(spec_, At(2), Moment::kStopped);
+  Write(a_);
+  restarted.OnCatalog(catalog_, {spec_});
+  EXPECT_EQ(restarted.Load(spec_).FindLatestStart().offset, std::nullopt);
+}
+
 TEST_F(StoredPositionsTest, ASiteThatIsPromotedAgainIsRewoundUnderAnotherIdentity) {
   catalog_.epoch = 1;
   Publish();
@@ -278,7 +291,7 @@ TEST_F(StoredPositionsTest, AStaticShovelKeepsItsPositionWhileItMovesToAnotherNo
   StoredPositions restarted(replication::NodeId(1), 8);
   restarted.OnCatalog(catalog_, {});
   Write(restarted);
-  EXPECT_EQ(b_.Load(spec_).state(), At(1));
+  EXPECT_EQ(b_.Load(spec_).state().known, At(1).known);
   b_.Note(spec_, At(9), Moment::kRunning);
   Write(b_);
   EXPECT_EQ(a_.Load(spec_).state(), At(9));

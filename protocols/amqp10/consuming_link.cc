@@ -69,7 +69,8 @@ void ConsumingLink::Consume(const std::string& queue) {
       set.arguments.Set(argument, *value);
   }
   for (const std::string_view name :
-       {kLinkArgument, kLinkFamilyArgument, kLinkStartArgument, kLinkRewindArgument}) {
+       {kLinkArgument, kLinkFamilyArgument, kLinkStartArgument, kLinkRewindArgument,
+        kLinkLatestArgument, kLinkLatestTimeArgument}) {
     if (const amqp::Value* const value = properties.Find(name); value != nullptr && is_for_stream)
       set.arguments.Set(name, *value);
   }

@@ -68,11 +68,8 @@ std::string WhyFenced(cluster::ServiceState service_state) {
 }
 
 // See kRestoreSaltParameter.
-bool SharesStateWithOthers(const broker::Topology& topology) {
+bool HasMqttState(const broker::Topology& topology) {
   bool is_found = false;
-  topology.ForEachGlobalParameter([&is_found](const cluster::GlobalParameter& each) {
-    is_found = is_found || each.name.starts_with(cluster::kLinkPositionParameterPrefix);
-  });
   topology.ForEachVhost([&is_found](const broker::VhostView& vhost) {
     is_found = is_found || vhost.FindStream(cluster::kMqttStateStream) != nullptr;
   });
@@ -192,7 +189,7 @@ absl::Status RunningServer::OpenBroker() {
   // moved.
   if (why_restored && !has_eras)
     WARREN_RETURN_IF_ERROR(RenewSalt(broker::kRestartSaltParameter, *why_restored));
-  if (why_restored && SharesStateWithOthers(*broker_->topology()))
+  if (why_restored && HasMqttState(*broker_->topology()))
     WARREN_RETURN_IF_ERROR(RenewSalt(broker::kRestoreSaltParameter, *why_restored));
   if (const absl::Status accepted = AcceptDirectory(config_.node.data_dir); !accepted.ok())
     platform_.log.Warning("node.origin_not_saved", {{"why", accepted.ToString()}});

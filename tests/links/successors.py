@@ -1,9 +1,11 @@
 """Links of a cluster that replaces another one, or that is split off from it."""
 
 import json
+import pathlib
 import re
 import shlex
 import shutil
+import time
 
 from tests.harness import runner
 from tests.harness.sites import SECRET, Sites
@@ -167,25 +169,44 @@ def _static(**keys):
 
 
 class RestoredDirectoryTest(ShovelTest):
-    def test_a_shovel_moves_again_what_it_had_moved_since_the_copy(self):
+    def check_that_it_repeats_what_it_has_moved_since(self, earlier, is_replaced=False, **keys):
         far = one_node(self.enterContext, "far")
         self.home = node = one_node(self.enterContext, "near")
         self.queue(far.default_client, "in", queue_type="stream")
-        self.shovel(far.uri, "amqp://", src_consumer_args={"x-stream-offset": "first"})
-        self.publish(far, "in", [LAST])
+        self.queue(node.default_client, "out")
+        self.shovel(far.uri, "amqp://", **({"src_consumer_args": {"x-stream-offset": "first"}} | keys))
         self.await_status(state="running")
-        self.assertEqual(self.bodies(node, "out"), [])
+        if earlier:
+            self.publish(far, "in", [*earlier, LAST])
+            self.assertEqual(self.bodies(node, "out"), earlier)
         node.stop()
         copy = shutil.copytree(node.data, node.folder / "copy", ignore=shutil.ignore_patterns("*.sock"))
+        if is_replaced:
+            time.sleep(1)  # The shovel's position has whole seconds.
+            far.default_client.ask("queue.delete", {"queue": "in"})
+            self.queue(far.default_client, "in", queue_type="stream")
         node.start()
         self.publish(far, "in", [b"later"])
-        await_that(lambda: re.search(r"warren-link-\w+\s+2\b", far.ctl("list_stream_tracking", "in")), "the source has the position")
+        end = len(earlier) + 2 if earlier and not is_replaced else 1
+        await_that(lambda: re.search(rf"warren-link-\w+\s+{end}\b", far.ctl("list_stream_tracking", "in")), "the source has the position")
         node.kill()
-        shutil.rmtree(node.data)
-        shutil.move(copy, node.data)
+        # Like a snapshot of the volume, this keeps the folder by which the node would notice a copy.
+        for path in [each for each in pathlib.Path(node.data).rglob("*") if not each.is_dir()]:
+            path.unlink()
+        shutil.copytree(copy, node.data, dirs_exist_ok=True)
         node.start()
         self.publish(far, "in", [LAST])
-        self.assertIn(b"later", self.bodies(node, "out") or self.bodies(node, "out"))
+        self.assertEqual(self.bodies(node, "out"), [b"later"])
+
+    def test_a_shovel_moves_again_what_it_had_moved_since_the_snapshot(self):
+        self.check_that_it_repeats_what_it_has_moved_since([b"earlier"])
+
+    def test_also_in_a_stream_that_was_replaced_since(self):
+        self.check_that_it_repeats_what_it_has_moved_since([b"earlier"], is_replaced=True)
+
+    def test_also_with_amqp_10_and_before_its_first_message(self):
+        self.check_that_it_repeats_what_it_has_moved_since([], src_protocol="amqp10", src_queue=None, src_address="/queues/in",
+                                                           dest_protocol="amqp091")
 
 
 class StreamWithoutOffsetTest(ShovelTest):
