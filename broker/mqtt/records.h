@@ -12,6 +12,7 @@
 namespace warren::broker::mqtt {
 
 // The first byte of a key. Client ids contain no zero byte.
+inline constexpr char kClearedRow = 'c';   // Then a part of a topic's hash; see Retained.
 inline constexpr char kPartRow = 'p';      // Then the client id, a zero byte and the part's name.
 inline constexpr char kRetainedRow = 'r';  // Then the topic. The value is a stored message.
 inline constexpr char kSessionRow = 's';   // Then the client id.

@@ -1,5 +1,6 @@
 #include "broker/mqtt/retained.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,18 +21,69 @@ std::string_view PrefixOf(std::string_view filter) {
   return filter.substr(0, filter[wildcard] == '#' && wildcard > 0 ? wildcard - 1 : wildcard);
 }
 
+// The result refers to `content`.
+std::optional<Envelope> EnvelopeIn(const base::Bytes& content) {
+  const absl::StatusOr<Message> message = Message::Parse(content);
+  return message.ok() ? Envelope::Of(message->head()) : std::nullopt;
+}
+
+struct ClearedRow {
+  explicit ClearedRow(std::string_view topic)
+      : value(absl::StrCat(absl::Hex(StableHash(topic), absl::kZeroPad16))),
+        key(RowKey(kClearedRow, value.substr(value.size() - 3))) {}
+  std::string value;
+  std::string key;
+};
+
 }  // namespace
 
+void Retained::Clear(std::string_view topic, Table::Change* change) {
+  const ClearedRow cleared(topic);
+  change->Erase(RowKey(kRetainedRow, topic)).Put(cleared.key, cleared.value);
+}
+
+bool Retained::RequireUnchanged(std::string_view topic, uint64_t version,
+                                Table::Change* change) const {
+  const std::string key = RowKey(kRetainedRow, topic);
+  const Table::Row* const row = context_.table.Find(key);
+  change->Require(key, row == nullptr ? 0 : row->version());
+  if (row != nullptr) return row->version() <= version;
+  const ClearedRow cleared(topic);
+  const Table::Row* const last = context_.table.Find(cleared.key);
+  change->Require(cleared.key, last == nullptr ? 0 : last->version());
+  return last == nullptr || last->version() <= version || last->value().view() != cleared.value;
+}
+
+bool Retained::IsSuperseded(const base::Bytes& message, uint64_t version) const {
+  const std::optional<Envelope> envelope = EnvelopeIn(message);
+  Table::Change unused;
+  return !envelope || !RequireUnchanged(envelope->topic, version, &unused);
+}
+
+void Retained::PutLate(const std::vector<base::Bytes>& messages, uint64_t version) const {
+  std::set<std::string_view> topics;
+  for (auto message = messages.rbegin(); message != messages.rend(); ++message) {
+    const std::optional<Envelope> envelope = EnvelopeIn(*message);
+    Table::Change change;
+    if (!envelope || !topics.insert(envelope->topic).second ||
+        !RequireUnchanged(envelope->topic, version, &change))
+      continue;
+    if (const absl::Status status = Put(*message, &change); !status.ok()) {
+      context_.logger.Warning("mqtt.not_retained", {{"why", status}});
+    } else {
+      context_.table.Write(change, nullptr);
+    }
+  }
+}
+
 absl::Status Retained::Put(const base::Bytes& message, Table::Change* change) const {
-  const absl::StatusOr<Message> parsed = Message::Parse(message);
-  const std::optional<Envelope> envelope =
-      parsed.ok() ? Envelope::Of(parsed->head()) : std::nullopt;
+  const std::optional<Envelope> envelope = EnvelopeIn(message);
   if (!envelope) return absl::DataLossError("the message is malformed");
-  const std::string key = RowKey(kRetainedRow, envelope->topic);
-  if (parsed->body().empty()) {
-    change->Erase(key);
+  if (Message::Parse(message)->body().empty()) {
+    Clear(envelope->topic, change);
     return absl::OkStatus();
   }
+  const std::string key = RowKey(kRetainedRow, envelope->topic);
   const ClientConfig& limits = *context_.platform.config;
   const Table::Row* const old = context_.table.Find(key);
   if (old == nullptr && messages_ >= limits.retained_messages_max) {
@@ -77,9 +129,7 @@ Page Retained::Read(Scan scan) const {
 
 bool Retained::IsExpired(const Table::Row& row) const {
   const base::Bytes content = row.value();
-  const absl::StatusOr<Message> message = Message::Parse(content);
-  const std::optional<Envelope> envelope =
-      message.ok() ? Envelope::Of(message->head()) : std::nullopt;
+  const std::optional<Envelope> envelope = EnvelopeIn(content);
   return !envelope ||
          (envelope->expiry_seconds && envelope->SecondsLeft(context_.platform.wall_now()) == 0U);
 }

@@ -139,12 +139,44 @@ void Sessions::Release(uint64_t connection, const Farewell& farewell) {
 void Sessions::TryToRelease(uint64_t connection) {
   const auto local = locals_.find(connection);
   if (local == locals_.end()) return;
+  if (local->second.taken_at != 0) return EndIfTakenOver(connection);
   const Table::Row& row = *context_.table.Find(RowKey(kSessionRow, local->second.claim.client_id));
   SessionRecord record = SessionRecord::Decode(row.value());
   if (!local->second.farewell->sends_will) record.will.reset();
   record.expiry_seconds = local->second.farewell->expiry_seconds.value_or(record.expiry_seconds);
   Advance(row, std::move(record), [this, connection](const absl::StatusOr<Done>&) {
+    EndIfTakenOver(connection);
     if (locals_.contains(connection)) failed_releases_.push_back(connection);
+  });
+}
+
+// The late messages are stored together, so that none takes another for a newer change.
+void Sessions::EndIfTakenOver(uint64_t connection) {
+  const auto found = locals_.find(connection);
+  if (found == locals_.end()) return;
+  const Local& local = found->second;
+  if (local.taken_at == 0 || !local.farewell || local.retains > 0) return;
+  retained_.PutLate(local.late, local.taken_at);
+  locals_.erase(found);
+}
+
+void Sessions::Retain(uint64_t connection, const base::Bytes& message, AnswerFn<Done> done) {
+  Table::Change change;
+  absl::Status status = RequireOwner(connection, &change);
+  if (status.ok()) status = retained_.Put(message, &change);
+  if (!status.ok()) return done(status);
+  ++locals_.at(connection).retains;
+  context_.table.Write(change, [this, connection, message, answer = Answering(std::move(done))](
+                                   const absl::StatusOr<uint64_t>& written) mutable {
+    const auto found = locals_.find(connection);
+    if (found == locals_.end()) return answer(written);
+    Local& local = found->second;
+    --local.retains;
+    const bool is_late =
+        absl::IsAborted(written.status()) && !retained_.IsSuperseded(message, local.taken_at);
+    if (is_late) local.late.push_back(message);
+    answer(is_late ? local.taken_at : written);
+    EndIfTakenOver(connection);
   });
 }
 
@@ -202,8 +234,13 @@ void Sessions::OnSessionChanged(const Table::Row* before, const Table::Row* afte
     const auto local = locals_.find(old.owner.connection);
     if (local != locals_.end() && local->second.version == before->version()) {
       if (!base::IsPlanted<PlantedBug::kMqttOldOwnerStays>(context_.platform.config->planted_bug))
-        local->second.claim.evicted(now.is_connected() ? Eviction::kTakenOver : Eviction::kEnded);
-      locals_.erase(local);
+        std::exchange(local->second.claim.evicted,
+                      nullptr)(now.is_connected() ? Eviction::kTakenOver : Eviction::kEnded);
+      if (now.is_connected()) {
+        local->second.taken_at = after->version();
+      } else {
+        locals_.erase(local);
+      }
     }
   }
   const std::optional<cluster::NodeId> place = after == nullptr ? std::nullopt : PlaceOf(now);

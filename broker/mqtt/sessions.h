@@ -14,6 +14,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 
+#include "broker/mqtt/retained.h"
 #include "broker/mqtt/vhost_context.h"
 #include "broker/mqtt/wills.h"
 
@@ -28,13 +29,15 @@ namespace warren::broker::mqtt {
 // Thread safety: its shard only.
 class Sessions {
  public:
-  Sessions(const VhostContext* context, Wills* wills) : context_(*context), wills_(*wills) {}
+  Sessions(const VhostContext* context, Wills* wills, const Retained* retained)
+      : context_(*context), wills_(*wills), retained_(*retained) {}
 
   // Release() must follow, also after an error and before the answer.
   void Take(Claim claim, AnswerFn<Claimed> done);
   void Release(uint64_t connection, const Farewell& farewell);
   // These two return ABORTED if the connection no longer owns its session.
-  absl::Status RequireOwner(uint64_t connection, Table::Change* change) const;
+  // After a takeover, the message is still stored unless its topic has changed since.
+  void Retain(uint64_t connection, const base::Bytes& message, AnswerFn<Done> done);
   // Without a value, erases the part.
   void SetPart(uint64_t connection, const std::string& name,
                const std::optional<std::string>& value, AnswerFn<queue::ProducerStamp> done);
@@ -54,6 +57,9 @@ class Sessions {
     Claim claim;
     uint64_t version = 0;  // Of its row; 0 until the claim is applied.
     std::optional<Farewell> farewell = {};
+    uint64_t taken_at = 0;  // The version of the change by which another connection took over.
+    uint32_t retains = 0;   // Calls of Retain() that have no answer yet.
+    std::vector<base::Bytes> late = {};  // The retained messages that the takeover has preceded.
   };
   struct Offline {
     uint64_t left_ms = 0;
@@ -66,6 +72,8 @@ class Sessions {
   void TryToTake(uint64_t connection, AnswerFn<Claimed> done);
   void OnTaken(uint64_t connection, uint64_t version, Claimed claimed, AnswerFn<Claimed> done);
   void TryToRelease(uint64_t connection);
+  void EndIfTakenOver(uint64_t connection);
+  absl::Status RequireOwner(uint64_t connection, Table::Change* change) const;
   absl::Duration OfflineFor(std::string_view client_id) const;
   // Returns the node under which the session is in elsewhere_.
   std::optional<cluster::NodeId> PlaceOf(const SessionRecord& record) const;
@@ -79,6 +87,7 @@ class Sessions {
 
   const VhostContext& context_;
   Wills& wills_;
+  const Retained& retained_;
   absl::flat_hash_map<uint64_t, Local> locals_;  // By connection.
   std::vector<uint64_t> failed_releases_;
   // The connected sessions that have no Local, by their nodes. Those of another origin have none.

@@ -99,7 +99,7 @@ class Store::Vhost final : private Table::Listener {
   QuotaCharge memory_ = ChargeMemory(context_.quota);
   Retained retained_{&context_};
   Wills wills_{&context_, &retained_};
-  Sessions sessions_{&context_, &wills_};
+  Sessions sessions_{&context_, &wills_, &retained_};
   bool is_ready_ = false;
 };
 
@@ -249,12 +249,7 @@ void Store::Retain(std::string vhost, uint64_t connection, base::Bytes message,
                    AnswerFn<Done> done) {
   Run(std::move(vhost), std::move(done),
       [connection, message = std::move(message)](Vhost& state, AnswerFn<Done> answer) {
-        Table::Change change;
-        // A late message must not replace those of the client's next connection.
-        absl::Status status = state.sessions().RequireOwner(connection, &change);
-        if (status.ok()) status = state.retained().Put(message, &change);
-        if (!status.ok()) return answer(status);
-        state.table().Write(change, Answering(std::move(answer)));
+        state.sessions().Retain(connection, message, std::move(answer));
       });
 }
 
@@ -294,7 +289,9 @@ void Store::DeleteRetained(std::string vhost, std::string topic, AnswerFn<Done> 
         const std::string key = RowKey(kRetainedRow, topic);
         if (state.table().Find(key) == nullptr)
           return answer(absl::NotFoundError("no such message"));
-        state.table().Write(Table::Change().Erase(key), Answering(std::move(answer)));
+        Table::Change change;
+        Retained::Clear(topic, &change);
+        state.table().Write(change, Answering(std::move(answer)));
       });
 }
 

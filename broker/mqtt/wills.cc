@@ -89,17 +89,14 @@ class Wills::Sending final : private QueuePublisher {
         [this](const Refusal& refusal) { refusal ? Refuse(refusal->text) : Retain(); });
   }
 
-  // A late node must not replace what was retained after the will became due.
+  // A late node must not replace what was retained or cleared after the will became due.
   void Retain() {
     const Envelope envelope = *Envelope::Of(message_.head());
     if (!envelope.retains) return Route();
     if (context_.table.Find(row_.key()) == nullptr) return End();
-    const std::string key = RowKey(kRetainedRow, envelope.topic);
-    const Table::Row* const retained = context_.table.Find(key);
-    if (retained != nullptr && retained->version() > row_.version()) return Route();
     Table::Change change;
     change.Require(row_.key(), row_.version());
-    change.Require(key, retained == nullptr ? 0 : retained->version());
+    if (!owner_.retained_.RequireUnchanged(envelope.topic, row_.version(), &change)) return Route();
     if (const absl::Status status = owner_.retained_.Put(content_, &change); !status.ok()) {
       Report(std::string(status.message()));
       return Route();
