@@ -62,6 +62,9 @@ class Conversation {
   virtual void OnDeadline(base::MonotonicTime now) = 0;
   // `bytes` were passed to the kernel; `left` bytes of the output were not.
   virtual void OnWritten(size_t bytes, size_t left) = 0;
+  // The peer has gone, but its last bytes may be unread. Returns true to get them, and to keep the
+  // conversation for some seconds while it does not want to read. Its output may be discarded.
+  virtual bool OnPeerGone() { return false; }
   // The last call, however the connection ends. `reason` is for the log, and may be empty.
   virtual void OnClosed(const std::string& reason) = 0;
 };

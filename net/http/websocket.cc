@@ -107,7 +107,8 @@ class WebSocket final : public Conversation {
     while (inner_ != nullptr && !rest.empty() && WantsToRead()) {
       const bool is_head = payload_left_ == 0;
       // The inner conversation may want to finish the preceding messages.
-      if (is_head && (rest.front() & 0x0f) == kClose && rest.size() < bytes.size()) {
+      if (is_head && (rest.front() & 0x0f) == kClose &&
+          (inner_->OnPeerGone() || rest.size() < bytes.size())) {
         inner_->Flush();
         if (!WantsToRead()) break;
       }
@@ -155,6 +156,7 @@ class WebSocket final : public Conversation {
   void OnWritten(size_t bytes, size_t left) override {
     if (inner_ != nullptr) inner_->OnWritten(bytes, left);
   }
+  bool OnPeerGone() override { return inner_ != nullptr && !is_over_ && inner_->OnPeerGone(); }
   void OnClosed(const std::string& reason) override {
     if (inner_ != nullptr) inner_->OnClosed(reason);
   }

@@ -32,6 +32,7 @@ constexpr size_t kWriteBytesMax = 1024 * 1024;
 
 // The time for the peer to close its side after the connection's end.
 constexpr absl::Duration kEndTimeout = absl::Seconds(3);
+constexpr absl::Duration kFinishTimeout = absl::Seconds(10);
 
 // Returns the capacity for a tail of this size. It ends with the frame if possible, because the
 // beginning of the next frame would have to be copied. A client that only announces a large frame
@@ -187,7 +188,7 @@ void SocketConnection::Fail(const std::string& reason) {
 // ---- Events of the socket
 
 void SocketConnection::OnReady(uint32_t events) {
-  if (stage_ == Stage::kGone) return;
+  if (stage_ == Stage::kGone || stage_ == Stage::kFinishing) return;
   ticket_.EndSilence();
   if (waits_for_list_ && (events & (EPOLLERR | EPOLLHUP)) != 0)
     return Fail("the peer has closed the connection");
@@ -203,8 +204,10 @@ void SocketConnection::OnReady(uint32_t events) {
   const bool is_broken = (events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP)) != 0;
   // epoll always reports errors, even if no events are requested. So a failed connection that does
   // not read must be closed, otherwise the loop would never sleep.
-  if (is_broken && !conversation_->WantsToRead())
-    return Break("the peer has closed the connection");
+  if (is_broken && !conversation_->WantsToRead()) {
+    if (!BeginFinishing()) Break("the peer has closed the connection");
+    return;
+  }
   const bool is_readable = is_broken || (events & EPOLLIN) != 0 || reads_by_writing_;
   if (is_readable && !ready_.empty()) return WantsAttention();
   if (is_readable && conversation_->WantsToRead()) Read();
@@ -223,16 +226,14 @@ void SocketConnection::Read() {
   }
   const size_t room = into.capacity() - into.size();
   const IoResult result = stream_->Read(into.data() + into.size(), room);
-  switch (result.status) {
-    case IoStatus::kDone:
-      break;
-    case IoStatus::kWouldBlock:
-      if (result.waits_for_writing) waits_for_writing_ = reads_by_writing_ = true;
-      return WantsAttention();
-    case IoStatus::kEnd:
-      return Break("the peer closed the connection");
-    case IoStatus::kBroken:
-      return Break(stream_->Fault());
+  if (result.status == IoStatus::kWouldBlock && stage_ != Stage::kFinishing) {
+    if (result.waits_for_writing) waits_for_writing_ = reads_by_writing_ = true;
+    return WantsAttention();
+  }
+  if (result.status != IoStatus::kDone) {
+    if (BeginFinishing() && !conversation_->WantsToRead()) return;
+    return Break(result.status == IoStatus::kBroken ? stream_->Fault()
+                                                    : "the peer closed the connection");
   }
   reads_by_writing_ = false;
   into.Extend(result.bytes);
@@ -264,6 +265,32 @@ void SocketConnection::Feed(const base::Bytes& bytes) {
   tail_.Append(rest);
 }
 
+bool SocketConnection::BeginFinishing() {
+  if (stage_ != Stage::kConversation || is_over_ || conversation_->IsBlocked() ||
+      !conversation_->OnPeerGone())
+    return false;
+  stage_ = Stage::kFinishing;
+  shard_->loop_->Remove(std::exchange(slot_, kNoSlot));
+  deadline_ = shard_->loop_->Now() + kFinishTimeout;
+  timer_.Set(deadline_);
+  WantsAttention();
+  return true;
+}
+
+// The socket has no events now. Read() finds the end of the input.
+void SocketConnection::Finish() {
+  if (conversation_->WantsToRead()) {
+    WantsAttention();
+    ready_.empty() ? Read() : Feed(std::exchange(ready_, {}));
+    if (stage_ != Stage::kFinishing) return;
+  }
+  conversation_->Flush();
+  conversation_->TakeOutput(&out_, SIZE_MAX);
+  if (!out_.empty()) conversation_->OnWritten(std::exchange(out_, {}).size(), 0);
+  if (conversation_->IsOver() || conversation_->IsBlocked() || conversation_->IsAborted())
+    Break("the peer has closed the connection");
+}
+
 void SocketConnection::Drain() {
   base::BytesBuilder& into = shard_->block_;
   into.Clear();
@@ -281,6 +308,7 @@ void SocketConnection::WantsAttention() {
 }
 
 void SocketConnection::Attend() {
+  if (stage_ == Stage::kFinishing) return Finish();
   if (stage_ != Stage::kConversation || conversation_ == nullptr) return;
   if (conversation_->IsAborted()) return Break("closed by the server");
   // There are no events for data that was already read or decrypted.
@@ -315,7 +343,7 @@ size_t SocketConnection::Write() {
       break;
     }
     if (result.status != IoStatus::kDone) {
-      Break(stream_->Fault());
+      if (!BeginFinishing()) Break(stream_->Fault());
       return written;
     }
     written += result.bytes;
@@ -402,6 +430,7 @@ void SocketConnection::SetTimer() {
 }
 
 void SocketConnection::OnTimer() {
+  if (stage_ == Stage::kFinishing) return Break("the peer has closed the connection");
   const base::MonotonicTime now = shard_->loop_->Now();
   const std::optional<base::MonotonicTime> next = NextDeadline();
   if (!next.has_value() || *next > now) return SetTimer();

@@ -21,6 +21,7 @@ namespace warren::net {
 //   PROXY header -> TLS -> talking -> ending (our side is closed; received data is ignored)
 //        \___________\_________\____________\___> gone
 //
+// If the peer goes while it is talking, the conversation may finish its input first.
 // The PROXY header and TLS are optional. handshake_timeout applies until the conversation is open.
 // Reads once for each event. Writes output before the loop waits, as far as the socket accepts it.
 class SocketConnection final : public DescriptorListener, public ConversationPort {
@@ -41,7 +42,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
 
  private:
   friend class SocketShard;
-  enum class Stage : uint8_t { kProxyHeader, kTls, kConversation, kEnding, kGone };
+  enum class Stage : uint8_t { kProxyHeader, kTls, kConversation, kFinishing, kEnding, kGone };
 
   void Advance();  // Continues with the next stages, as far as possible without waiting.
   bool ReadProxyHeader();
@@ -50,6 +51,8 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
 
   void Read();
   void Feed(const base::Bytes& bytes);
+  bool BeginFinishing();  // Returns false if the caller must call Break().
+  void Finish();
   void Drain();
   size_t Write();  // Returns the number of bytes.
   void End();

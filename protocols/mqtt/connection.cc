@@ -72,8 +72,7 @@ Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer,
                        std::string_view name, const Config* config, absl::AnyInvocable<void()> wake)
     : SocketClient(platform, id, std::move(peer), {.name = name, .version = "", .label = "mqtt"},
                    std::move(wake)),
-      config_(*config),
-      is_web_(name.starts_with("Web")) {}
+      config_(*config) {}
 
 Connection::~Connection() {
   platform().unfinished->End(&unfinished_);
@@ -84,7 +83,7 @@ Connection::~Connection() {
 
 // The end of the input would end the connection, and with it the work on these messages.
 bool Connection::WantsToRead() const {
-  return TakesPackets() && (!is_accepted_ || is_in_frames_ || !session_->HasUnfinishedMessages());
+  return TakesPackets() && !(is_peer_gone_ && session_->HasUnfinishedMessages());
 }
 
 bool Connection::TakesPackets() const {
@@ -98,7 +97,6 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
   size_t wanted = 0;
   while (at < bytes.size() && wanted == 0 && TakesPackets()) at += Take(bytes.Slice(at), &wanted);
   NoteInput(at, bytes.size() - at);
-  is_in_frames_ = is_web_;
   if (is_over_ || at == bytes.size()) return {.consumed = bytes.size()};
   return {.consumed = at, .wanted = wanted};
 }
@@ -332,7 +330,6 @@ void Connection::SendAcknowledgement(Type type, uint16_t id, Reason reason) {
 
 void Connection::Flush() {
   BeginFlush();
-  is_in_frames_ = false;
   if (session_ != nullptr && !is_over_) session_->Flush();
   EndTurn();
 }
@@ -427,9 +424,15 @@ void Connection::OnHeartbeatsMissed() {
   CloseWith({Reason::kKeepAliveTimeout, "the keep alive has expired"});
 }
 
+// A client that closes its socket with unread bytes resets the connection. Its last message and its
+// DISCONNECT may then be behind packets that have had to wait.
+bool Connection::OnPeerGone() {
+  is_peer_gone_ = is_accepted_ && !is_over_;
+  return is_peer_gone_;
+}
+
 void Connection::OnClosed(const std::string& reason) {
   const bool was_closed = std::exchange(is_over_, true);
-  if (!was_closed && session_ != nullptr) session_->OnClientGone();
   session_ = nullptr;
   End(was_closed ? close_reason_ : reason);
 }

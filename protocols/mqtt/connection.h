@@ -50,6 +50,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void Flush() override;
   bool WantsToRead() const override;
   bool IsOver() const override { return is_over_; }
+  bool OnPeerGone() override;
   void OnClosed(const std::string& reason) override;
   void OnOutage(Outage outage) override;
   void Disconnect(std::string_view reason) override;
@@ -59,7 +60,9 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   // ---- For its session
   const Config& mqtt_config() const { return config_; }
   const Terms& terms() const { return terms_; }
+  bool is_peer_gone() const { return is_peer_gone_; }
   using SocketClient::Resume;
+  using SocketClient::StartCloseTimer;
   void OnOpeningStep();           // Restarts the time for CONNACK.
   void Accept(bool has_session);  // Sends CONNACK.
   void Send(const PacketWriter& packet, const base::Bytes& payload = {});
@@ -84,12 +87,11 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void RefuseUnfinished(const amqp::ReplyError& error) override;
   void SendHeartbeat() override {}
   void OnHeartbeatsMissed() override;
+  void OnCloseTimeout() override { Close(); }
   void OnTimer(base::MonotonicTime now) override;
   void CheckPermissions() override;
 
   const Config& config_;
-  const bool is_web_;
-  bool is_in_frames_ = false;  // WebSocket may have further frames of the same read.
   Terms terms_;
   amqp::PackedTable client_properties_;
   std::string unfinished_packet_;  // Only a large one.
@@ -98,6 +100,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   MqttSession* session_ = nullptr;  // Null until the client has entered its vhost.
   bool has_connect_ = false;
   bool is_accepted_ = false;
+  bool is_peer_gone_ = false;
   bool is_outage_ = false;
   bool is_over_ = false;
   std::string close_reason_;  // For the log.

@@ -108,9 +108,12 @@ void Receiver::Retain(Incoming* incoming) {
   auto on_stored = [this, number = first_unpublished_ +
                                    unpublished_.size()](const absl::StatusOr<Done>& stored) {
     Incoming& written = OnWritten(number);
-    if (!stored.ok() && !absl::IsResourceExhausted(stored.status()))
+    if (absl::IsAborted(stored.status())) {
+      written.result = Error{Reason::kUnspecified, "a later connection has changed its topic"};
+      RecordRefused(session_.connection(), 1, written.result->text);
+    } else if (!stored.ok() && !absl::IsResourceExhausted(stored.status())) {
       return session_.connection().Fail(stored.status());
-    if (!stored.ok()) {
+    } else if (!stored.ok()) {
       const std::string why =
           absl::StrCat("a message was not retained: ", stored.status().message());
       RecordRefused(session_.connection(), 1, why);
@@ -275,13 +278,6 @@ void Receiver::OnRelease(uint16_t id) {
     session_.connection().SendAcknowledgement(Type::kPubcomp, id, reason);
     session_.connection().Resume();
   });
-}
-
-// The client repeats a message that needs a stamp.
-void Receiver::OnClientGone() {
-  while (!unpublished_.empty() && (unpublished_.front().flags.qos < 2 || !session_.is_stored()) &&
-         Publish(&unpublished_.front()))
-    unpublished_.PopFront();
 }
 
 void Receiver::Stop() {

@@ -19,7 +19,7 @@ namespace warren::broker::mqtt {
 class MqttSession;
 
 // A retained message is stored before it is routed, so a new subscriber finds it in one place or
-// the other. If its client ends the connection first, the message is routed at once.
+// the other.
 //
 // A stored session keeps a part for each message with QoS 2 until its PUBREL. The part is written
 // before the message is published with the part's stamp. If the client repeats the message, on any
@@ -42,16 +42,15 @@ class Receiver {
   void OnRelease(uint16_t id);
   bool IsFull() const;
   // True until each message with QoS 2 is routed, and the session has noted its outcome.
-  bool HasUnfinished() const {
+  bool HasOpenExchanges() const {
     return (!unpublished_.empty() && !unreleased_.empty()) || unanswered_once_ > 0;
   }
-  bool has_unpublished() const { return !unpublished_.empty(); }
+  bool HasUnfinished() const { return !unpublished_.empty() || unanswered_once_ > 0; }
 
   // ---- For the publisher
   void Continue();
   void OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue, queue::Refusal reason);
   void SendAnswers();
-  void OnClientGone();  // Routes the messages that wait for the store. Stop() must follow at once.
   void Stop();
 
  private:

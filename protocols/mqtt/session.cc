@@ -39,6 +39,7 @@ QueuePointer MqttSession::FindQueue(const std::string& name) const {
 
 void MqttSession::SetPart(std::string name, std::optional<std::string> value,
                           base::Callback<void(const queue::ProducerStamp&)> then) {
+  if (!has_claimed_) return;
   store().SetPart(connection_.vhost(), connection_.id(), std::move(name), std::move(value),
                   WhenStored<queue::ProducerStamp>(std::move(then)));
 }
@@ -135,9 +136,8 @@ void MqttSession::Take(std::optional<Will> will) {
                 .may_displace_users = may_configure_,
                 .expiry_seconds = terms.expiry_seconds,
                 .will = std::move(will),
-                .evicted = OnShard<Eviction>(connection_.platform(), Guard([this](Eviction why) {
-                                               connection_.Fail(ErrorOf(why));
-                                             }))},
+                .evicted = OnShard<Eviction>(connection_.platform(),
+                                             Guard([this](Eviction why) { OnClaimEnded(why); }))},
                WhenStored<Claimed>([this](Claimed claimed) { OnTaken(std::move(claimed)); }));
 }
 
@@ -338,21 +338,58 @@ void MqttSession::OnDisconnect(const Acknowledgement& packet) {
 }
 
 void MqttSession::Finish() {
-  is_busy_ = false;
+  is_busy_ = is_disconnecting_;
   connection_.Resume();
 }
 
 void MqttSession::Flush() {
+  if (connection_.is_peer_gone()) sender_.Stop();
   sender_.Flush();
-  if (!connection_.IsOver()) receiver_.SendAnswers();
+  if (!connection_.IsOver() && !is_displaced_) receiver_.SendAnswers();
   if (connection_.IsOver()) return;
   FlushConsumers();
-  if (!is_disconnecting_) return;
-  if (const Refusal refusal = publisher().CheckStalled()) return connection_.Fail(*refusal);
-  if (!receiver_.has_unpublished() && !publisher().has_waiting()) connection_.Close();
+  if (is_disconnecting_) ContinueDisconnecting();
 }
 
 // ---- Closing
+
+// The client's next connection would publish a will that is still stored. So its deletion follows
+// the retained messages to the store at once, and precedes the end of the connection.
+void MqttSession::ContinueDisconnecting() {
+  if (const Refusal refusal = publisher().CheckStalled()) return connection_.Fail(*refusal);
+  if (publisher().has_waiting() || receiver_.HasOpenExchanges()) return;
+  if (has_claimed_ && !will_key_.empty() && !farewell_.sends_will) {
+    sender_.Stop();
+    connection_.StartCloseTimer();
+    awaits_release_ = true;
+    ReleaseClaim();
+  }
+  if (!awaits_release_ && !receiver_.HasUnfinished()) EndConnection();
+}
+
+// The store keeps the retained messages that a takeover has preceded, so they are routed too.
+void MqttSession::OnClaimEnded(Eviction why) {
+  if (!std::exchange(awaits_release_, false) && why != Eviction::kTakenOver)
+    return connection_.Fail(ErrorOf(why));
+  is_displaced_ = !is_disconnecting_ && !connection_.is_peer_gone();
+  if (receiver_.HasOpenExchanges() || (is_displaced_ && !receiver_.HasUnfinished()))
+    return EndConnection();
+  is_busy_ = is_disconnecting_ = true;
+  sender_.Stop();
+  connection_.StartCloseTimer();
+  ReleaseClaim();
+  FlushLater();
+}
+
+void MqttSession::EndConnection() {
+  is_displaced_ ? connection_.Fail(ErrorOf(Eviction::kTakenOver)) : connection_.Close();
+}
+
+void MqttSession::ReleaseClaim() {
+  if (will_key_.empty()) farewell_.sends_will = false;
+  if (std::exchange(has_claimed_, false))
+    store().Release(connection_.vhost(), connection_.id(), farewell_);
+}
 
 void MqttSession::CheckPermissions() {
   if (!subscriptions_.all().empty()) {
@@ -389,9 +426,7 @@ void MqttSession::Release() {
   receiver_.Stop();
   sender_.Stop();
   ClientChannel::Release();
-  if (will_key_.empty()) farewell_.sends_will = false;
-  if (std::exchange(has_claimed_, false))
-    store().Release(connection_.vhost(), connection_.id(), farewell_);
+  ReleaseClaim();
 }
 
 }  // namespace warren::broker::mqtt

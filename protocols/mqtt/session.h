@@ -30,7 +30,6 @@ class MqttSession final : public ClientChannel {
   void Execute(const FixedHeader& header, const base::Bytes& body);  // Requires: not busy.
   bool IsBusy() const { return is_busy_ || receiver_.IsFull(); }
   bool HasUnfinishedMessages() const { return receiver_.HasUnfinished(); }
-  void OnClientGone() { receiver_.OnClientGone(); }
   void Flush();
   void FlushLater() override { connection_.RequestFlush(); }
   void CheckPermissions();
@@ -78,6 +77,10 @@ class MqttSession final : public ClientChannel {
   void OnPublish(uint8_t first, const base::Bytes& body);
   void OnAcknowledgement(Type type, const Acknowledgement& packet);
   void OnDisconnect(const Acknowledgement& packet);
+  void ContinueDisconnecting();
+  void OnClaimEnded(Eviction why);
+  void EndConnection();
+  void ReleaseClaim();
   void Finish();
   QueuePointer FindQueue(const std::string& name) const;
 
@@ -125,6 +128,8 @@ class MqttSession final : public ClientChannel {
   bool is_in_doubt_ = false;
   bool is_busy_ = false;
   bool is_disconnecting_ = false;
+  bool awaits_release_ = false;
+  bool is_displaced_ = false;  // By a takeover, before its client has left.
 };
 
 template <typename Result, typename Fn>

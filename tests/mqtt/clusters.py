@@ -1,6 +1,7 @@
 """MQTT while nodes and sites fail."""
 
 import itertools
+import select
 import signal
 import tempfile
 import threading
@@ -55,6 +56,36 @@ class ThreeNodes(WithCluster):
         old.await_end()
         self.connect(self.c).publish("t", b"for the new one")
         self.assertEqual(new.receive().payload, b"for the new one")
+
+    def test_a_takeover_loses_no_retained_message_and_a_late_one_replaces_no_newer_one(self):
+        self.connect(self.c).publish("cleared", b"first", retain=True)
+        old = self.connect(self.b, "device")
+        live = self.subscriber(self.c, "replaced")
+        self.nodes.await_votes()
+        self.b.group.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.b.group.process.send_signal, signal.SIGCONT)
+        late = (("cleared", b"late"), ("replaced", b"late"), ("kept", b"outdated"), ("kept", b"late"))
+        old.send(b"".join(old.encode_publish(*each, retain=True) for each in late) + mqtt.packet("DISCONNECT"))
+        new = self.connect(self.a, "device")
+        new.publish("cleared", b"", retain=True)
+        new.publish("replaced", b"new", retain=True)
+        self.b.group.process.send_signal(signal.SIGCONT)
+        await_that(lambda: "kept" in self.c.ctl("list_retained_messages"), "the late message is stored")
+        reader = self.subscriber(self.c, "#")
+        self.assertEqual([(each.topic, each.payload) for each in (reader.receive(), reader.receive())], [("kept", b"late"), ("replaced", b"new")])
+        live.publish("replaced", b"end")
+        self.assertEqual(payloads(live.receive_until(b"end")), [b"new"])
+
+    def test_a_connection_ends_only_when_its_will_is_deleted(self):
+        client = self.connect(self.a, will={"topic": "will", "payload": b"false"})
+        self.nodes.await_votes()
+        for node in (self.b, self.c):
+            node.group.process.send_signal(signal.SIGSTOP)
+            self.addCleanup(node.group.process.send_signal, signal.SIGCONT)
+        client.send(mqtt.packet("DISCONNECT"))
+        self.assertEqual(select.select([client.socket], [], [], 0.2)[0], [])
+        self.b.group.process.send_signal(signal.SIGCONT)
+        client.await_end()
 
     def test_a_client_gets_an_answer_without_a_majority(self):
         self.connect(self.a)
@@ -178,7 +209,7 @@ class TwoSites(MqttTest):
         with_mqtt(*sites.nodes)
         east = self.enterContext(sites).east.node
         self.subscriber(east, "t", "device", 2, **STORED).disconnect()
-        await_that(lambda: not east.rows("list_mqtt_sessions")[0].get("node"), "the session is offline")
+        await_that(lambda: not east.rows("list_mqtt_sessions")[0]["connected"], "the session is offline")
 
         def end():
             return max(row["committed_offset"] for row in east.rows("stream_status", STATE))

@@ -417,6 +417,19 @@ class OneNode(MqttTest):
             client.drop()
         self.assertEqual(sorted(reader.receive().payload for _ in range(10)), [b"%d" % number for number in range(10)])
 
+    def test_the_last_packets_are_executed_although_a_reset_follows(self):
+        node = self.start()
+        reader = self.subscriber(node, "state")
+        for _ in range(10):
+            client = self.connect(node, will={"topic": "state", "payload": b"will", "qos": 1})
+            waits = mqtt.packet("SUBSCRIBE", b"\0\1\0" + mqtt.string("t") + b"\1")
+            client.send(waits + client.encode_publish("state", b"goodbye", 1, retain=True) + mqtt.packet("DISCONNECT"))
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            client.drop()
+        await_that(lambda: sum(row["connected"] for row in node.rows("list_mqtt_sessions")) == 1, "they are offline")
+        reader.publish("state", b"end")
+        self.assertEqual(payloads(reader.receive_until(b"end")), [b"goodbye"] * 10)
+
     def test_a_restore_does_not_append_to_the_state(self):
         node, backup = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
         self.subscriber(node, "$share/g/jobs", "worker", **STORED).disconnect()
