@@ -508,7 +508,8 @@ TEST_F(Amqp10SessionTest, ATransactionWhoseQueueWasDeletedIsRolledBack) {
   AttachSender();
   Send("@attach [ 'c 2 false - - @source [ ] @coordinator [ ] - - 0");
   Publish("@value @declare [ ]", 2);
-  Send(TransferOf("@data #m", kSender, "false false - @txn [ #1"));
+  EXPECT_THAT(Send(TransferOf("@data #m", kSender, "false false - @txn [ #1 ]")),
+              HasSubstr("@txn [ #1 @accepted"));
   broker_.directory.DeleteQueue(broker_.directory.Find("/", "q"), {}, nullptr);
   client_->Take();
   EXPECT_THAT(Publish("@value @discharge [ #1 ]", 2), HasSubstr(":amqp:transaction:rollback"));

@@ -1,8 +1,8 @@
 """MQTT while nodes and sites fail."""
 
 import itertools
+import os
 import select
-import signal
 import tempfile
 import threading
 import time
@@ -21,6 +21,11 @@ class WithCluster(MqttTest):
         self.nodes = Cluster("abc", QUORUM)
         with_mqtt(*self.nodes.values())
         self.a, self.b, self.c = self.enterContext(self.nodes).values()
+
+    def freeze(self, node):
+        node.group.freeze()
+        self.addCleanup(node.group.thaw)
+        os.waitid(os.P_PID, node.group.process.pid, os.WSTOPPED)  # Its threads may run a little longer.
 
 
 class ThreeNodes(WithCluster):
@@ -49,10 +54,9 @@ class ThreeNodes(WithCluster):
     def test_a_frozen_node_gives_up_its_client_when_it_returns(self):
         old = self.subscriber(self.a, "t", "device", **STORED)
         self.nodes.await_votes()
-        self.a.group.process.send_signal(signal.SIGSTOP)
-        self.addCleanup(self.a.group.process.send_signal, signal.SIGCONT)
+        self.freeze(self.a)
         new = self.connect(self.b, "device", **STORED)
-        self.a.group.process.send_signal(signal.SIGCONT)
+        self.a.group.thaw()
         old.await_end()
         self.connect(self.c).publish("t", b"for the new one")
         self.assertEqual(new.receive().payload, b"for the new one")
@@ -62,14 +66,13 @@ class ThreeNodes(WithCluster):
         old = self.connect(self.b, "device")
         live = self.subscriber(self.c, "replaced")
         self.nodes.await_votes()
-        self.b.group.process.send_signal(signal.SIGSTOP)
-        self.addCleanup(self.b.group.process.send_signal, signal.SIGCONT)
+        self.freeze(self.b)
         late = (("cleared", b"late"), ("replaced", b"late"), ("kept", b"outdated"), ("kept", b"late"))
         old.send(b"".join(old.encode_publish(*each, retain=True) for each in late) + mqtt.packet("DISCONNECT"))
         new = self.connect(self.a, "device")
         new.publish("cleared", b"", retain=True)
         new.publish("replaced", b"new", retain=True)
-        self.b.group.process.send_signal(signal.SIGCONT)
+        self.b.group.thaw()
         await_that(lambda: "kept" in self.c.ctl("list_retained_messages"), "the late message is stored")
         reader = self.subscriber(self.c, "#")
         self.assertEqual([(each.topic, each.payload) for each in (reader.receive(), reader.receive())], [("kept", b"late"), ("replaced", b"new")])
@@ -79,12 +82,11 @@ class ThreeNodes(WithCluster):
     def test_a_connection_ends_only_when_its_will_is_deleted(self):
         client = self.connect(self.a, will={"topic": "will", "payload": b"false"})
         self.nodes.await_votes()
-        for node in (self.b, self.c):
-            node.group.process.send_signal(signal.SIGSTOP)
-            self.addCleanup(node.group.process.send_signal, signal.SIGCONT)
+        self.freeze(self.b)
+        self.freeze(self.c)
         client.send(mqtt.packet("DISCONNECT"))
         self.assertEqual(select.select([client.socket], [], [], 0.2)[0], [])
-        self.b.group.process.send_signal(signal.SIGCONT)
+        self.b.group.thaw()
         client.await_end()
 
     def test_a_client_gets_an_answer_without_a_majority(self):

@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -78,6 +79,7 @@ class CopiesOfDifferentTimesTest(WithRecovery):
 
         def take_snapshot(node):
             node.group.freeze()
+            os.waitid(os.P_PID, node.group.process.pid, os.WSTOPPED)
             shutil.copytree(node.data, f"{self.saved}/{node.name}", ignore=shutil.ignore_patterns("*.sock", "reserve"))
             node.group.thaw()
 
