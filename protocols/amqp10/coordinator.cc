@@ -49,11 +49,10 @@ void Coordinator::OnMessage(Delivery delivery) {
   });
   if (!has_failed && !transactions.IsDoomed(id)) return transactions.Commit(id, std::move(accept));
   transactions.RollBack(id);
-  has_failed
-      ? accept()
-      : Reject(delivery,
-               {Condition::kRolledBack,
-                "a message or an outcome of the transaction was refused, or its link has ended"});
+  has_failed ? accept()
+             : Reject(delivery, {Condition::kRolledBack,
+                                 "a message or an outcome of the transaction was refused, or its "
+                                 "link or queue has ended"});
 }
 
 void Coordinator::Close(base::Callback<void()> done) {

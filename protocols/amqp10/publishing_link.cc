@@ -108,7 +108,6 @@ void PublishingLink::CheckPermissions() {
 }
 
 void PublishingLink::OnQueueDeleted() {
-  session().local_transactions().DoomDeliveriesOf(handle());
   Fail({Condition::kResourceDeleted, absl::StrCat("queue '", target_->key, "' was deleted")});
 }
 
@@ -294,7 +293,7 @@ void PublishingLink::SendInTransaction(const Delivery& delivery, const ClientMes
   if (state != Publisher::State::kReady)
     session().AwaitPublisher(Guard([this, delivery] { Publish(delivery); }));
   if (state == Publisher::State::kAwaitsAccess) return;
-  session().local_transactions().OnArrived(*delivery.transaction, handle());
+  session().local_transactions().OnArrived(*delivery.transaction);
   const bool is_routed = transaction->messages.size() > before ||
                          (message.exchange.empty() && IsReplyQueue(message.routing_key));
   Settle(delivery, [&](Writer& writer) {

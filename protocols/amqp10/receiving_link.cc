@@ -84,8 +84,7 @@ std::optional<ReceivingLink::Delivery> ReceivingLink::BeginDelivery(const Transf
 }
 
 void ReceivingLink::OnAborted(const Delivery& delivery) {
-  if (delivery.transaction)
-    session().local_transactions().OnArrived(*delivery.transaction, handle());
+  if (delivery.transaction) session().local_transactions().OnArrived(*delivery.transaction);
 }
 
 bool ReceivingLink::HasAllowedSize(uint64_t bytes) {

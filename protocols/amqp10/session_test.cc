@@ -510,6 +510,7 @@ TEST_F(Amqp10SessionTest, ATransactionWhoseQueueWasDeletedIsRolledBack) {
   Publish("@value @declare [ ]", 2);
   EXPECT_THAT(Send(TransferOf("@data #m", kSender, "false false - @txn [ #1 ]")),
               HasSubstr("@txn [ #1 @accepted"));
+  Send("@detach [ 0 true");
   broker_.directory.DeleteQueue(broker_.directory.Find("/", "q"), {}, nullptr);
   client_->Take();
   EXPECT_THAT(Publish("@value @discharge [ #1 ]", 2), HasSubstr(":amqp:transaction:rollback"));

@@ -30,11 +30,9 @@ void LocalTransactions::Expect(const std::string& id) {
   ++found->second.expected;
 }
 
-void LocalTransactions::OnArrived(const std::string& id, uint32_t handle) {
+void LocalTransactions::OnArrived(const std::string& id) {
   const auto found = open_.find(id);
-  if (found == open_.end()) return;
-  if (found->second.expected > 0) --found->second.expected;
-  found->second.publishers.insert(handle);
+  if (found != open_.end() && found->second.expected > 0) --found->second.expected;
 }
 
 uint64_t LocalTransactions::OnDisposition(DeliveryRange range, bool is_settled) {
@@ -48,10 +46,25 @@ void LocalTransactions::Doom(const std::string& id) {
   if (const auto found = open_.find(id); found != open_.end()) found->second.is_doomed = true;
 }
 
+// The end of a temporary queue is that of its reader, and no loss.
+bool LocalTransactions::IsDoomed(const std::string& id) const {
+  const Transaction* const transaction = session_.transactions().Find(id);
+  if (transaction == nullptr || open_.at(id).is_doomed || open_.at(id).expected > 0) return true;
+  const std::shared_ptr<const Topology> topology = session_.connection().platform().topology();
+  const VhostView* const vhost = topology->FindVhost(session_.connection().vhost());
+  const auto is_deleted = [vhost](const QueuePointer& queue) {
+    if (queue->owner || queue->auto_delete) return false;
+    const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue->name);
+    return now == nullptr || (*now)->group != queue->group;
+  };
+  return std::ranges::any_of(transaction->messages, [&](const OutgoingMessage& each) {
+    return std::ranges::any_of(each.to, is_deleted);
+  });
+}
+
 void LocalTransactions::DoomDeliveriesOf(uint32_t handle) {
   for (auto& [id, transaction] : open_)
     transaction.is_doomed |=
-        transaction.publishers.contains(handle) ||
         std::ranges::count(transaction.retired, std::optional(handle), &Retired::handle) > 0;
 }
 
@@ -110,7 +123,6 @@ void LocalTransactions::ForgetLink(uint32_t handle) {
   std::vector<std::string> declared;
   for (auto& [id, transaction] : open_) {
     if (transaction.coordinator == handle) declared.push_back(id);
-    transaction.publishers.erase(handle);
     for (Retired& each : transaction.retired) {
       if (each.handle == handle) each.handle.reset();
     }

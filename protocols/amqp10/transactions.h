@@ -39,17 +39,15 @@ class LocalTransactions {
   std::string Declare(uint32_t coordinator);
   // A message of the transaction has begun. It is doomed unless OnArrived() follows.
   void Expect(const std::string& id);
-  void OnArrived(const std::string& id, uint32_t handle);
+  void OnArrived(const std::string& id);
   void Retire(const std::string& id, const Retired& delivery, const Outcome& outcome,
               bool is_settled);
   // Returns how many of the deliveries are retired and were not settled before.
   uint64_t OnDisposition(DeliveryRange range, bool is_settled);
-  void Doom(const std::string& id);        // Ignores an unknown id.
-  void DoomDeliveriesOf(uint32_t handle);  // Of a link in either direction.
+  void Doom(const std::string& id);  // Ignores an unknown id.
+  void DoomDeliveriesOf(uint32_t handle);
   bool Has(const std::string& id) const { return open_.contains(id); }
-  bool IsDoomed(const std::string& id) const {
-    return open_.at(id).is_doomed || open_.at(id).expected > 0;
-  }
+  bool IsDoomed(const std::string& id) const;
   void Commit(const std::string& id, base::Callback<void()> done);  // A request of the session.
   void RollBack(const std::string& id);
   // Rolls back the transactions that this link has declared, and forgets that deliveries were its.
@@ -59,7 +57,6 @@ class LocalTransactions {
   struct Open {
     uint32_t coordinator = 0;
     std::vector<Retired> retired = {};
-    std::set<uint32_t> publishers = {};  // The handles of the links with its messages.
     uint64_t expected = 0;
     bool is_doomed = false;
   };
