@@ -60,7 +60,9 @@ void MessageConsumer::ResumeAt(stream::Offset position) {
   selection_.resume_limits.pop_back();
   auto apply = [this, position](const absl::StatusOr<stream::Offset>& latest) {
     if (subscription_ == nullptr) return;
-    latest.ok() ? ResumeAt(std::min(position, *latest)) : OnEnd(EndFor(latest.status()));
+    if (!latest.ok()) return OnEnd(EndFor(latest.status()));
+    const auto* const first = std::get_if<stream::Offset>(&selection_.start);
+    ResumeAt(std::min(position, first == nullptr ? *latest : std::max(*latest, *first)));
   };
   if (const auto* const offset = std::get_if<stream::Offset>(&limit)) return apply(*offset);
   platform_.handle->AsStream()->Locate(limit, lifetime_.Guard(apply));

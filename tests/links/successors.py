@@ -204,6 +204,18 @@ class RestoredDirectoryTest(ShovelTest):
     def test_also_in_a_stream_that_was_replaced_since(self):
         self.check_that_it_repeats_what_it_has_moved_since([b"earlier"], is_replaced=True)
 
+    def test_a_restart_moves_nothing_from_before_the_offset_of_the_definition(self):
+        far = one_node(self.enterContext, "far")
+        self.home = node = one_node(self.enterContext, "near")
+        self.queue(far.default_client, "in", queue_type="stream")
+        self.publish(far, "in", [b"excluded"])
+        self.shovel(far.uri, "amqp://", src_consumer_args={"x-stream-offset": 1})
+        self.await_status(state="running")
+        node.stop()
+        node.start()
+        self.publish(far, "in", [LAST])
+        self.assertEqual(self.bodies(node, "out"), [])
+
     def test_also_with_amqp_10_and_before_its_first_message(self):
         self.check_that_it_repeats_what_it_has_moved_since([], src_protocol="amqp10", src_queue=None, src_address="/queues/in",
                                                            dest_protocol="amqp091")
