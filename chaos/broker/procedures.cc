@@ -8,7 +8,9 @@
 #include "base/check.h"
 #include "broker/catalog/stranded.h"
 #include "broker/messages/message_position.h"
+#include "broker/messages/restart_salt.h"
 #include "chaos/seed_runs/draw.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
@@ -239,6 +241,9 @@ std::string Procedures::RecoverQueues() {
 bool Procedures::Restore(Procedure procedure) {
   const bool is_whole = procedure != Procedure::kRestoreNode;
   const Positions positions = DrawPositions(is_whole ? world_.nodes().size() : 1);
+  const bool has_mqtt = std::ranges::any_of(DurableQueuesIn(Catalog()), [](const auto& queue) {
+    return queue->name == cluster::kMqttStateStream;
+  });
   std::vector<Node::Directory> saved;
   for (const size_t position : positions) saved.push_back(At(position).SaveDirectory());
   if (!AwaitRedundancy() || (procedure == Procedure::kRestoreOldRole && !hooks_.promote()) ||
@@ -259,7 +264,30 @@ bool Procedures::Restore(Procedure procedure) {
   }
   world_.SetLostData();
   stopped_.clear();
-  return true;
+  return !is_whole || !has_mqtt || RenewRestoreSalt();
+}
+
+// Like a real node that has noticed the restore, before it serves clients.
+bool Procedures::RenewRestoreSalt() {
+  const cluster::GlobalParameter salt{
+      .name = broker::kRestoreSaltParameter,
+      .value_json = fmt::format("\"{}\"", world_.timeline().simulated().count())};
+  world_.set_admits_users(false);
+  const bool is_renewed = Await([&]() -> std::string {
+    const bool all_have_it = std::ranges::all_of(world_.nodes(), [&](const auto& node) {
+      const auto process = world_.ProcessOn(node->id());
+      const auto* const found =
+          process == nullptr ? nullptr
+                             : process->core().publisher().Get()->FindGlobalParameter(salt.name);
+      return found != nullptr && found->value_json == salt.value_json;
+    });
+    if (all_have_it) return "";
+    if (const auto process = world_.AnyReady(rng_))
+      process->Submit(cluster::PutGlobalParameter{salt}, nullptr);
+    return "a node lacks the new salt";
+  });
+  world_.set_admits_users(true);
+  return is_renewed;
 }
 
 // ---- Steps

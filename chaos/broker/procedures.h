@@ -75,6 +75,7 @@ class Procedures {
   bool GoOnAlone(replication::GroupId id);
   std::string RecoverQueues();
   bool Restore(Procedure procedure);
+  bool RenewRestoreSalt();
   void CutOffANode();
 
   Positions DrawPositions(size_t count);
