@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 
+#include "broker/messages/message.h"
 #include "broker/testing/mqtt_broker.h"
 
 namespace warren::broker::mqtt {
@@ -69,22 +70,26 @@ TEST_F(MqttConnectionTest, TheSecondAttemptWaitsLongEnough) {
   EXPECT_EQ(ConnectWhileAChangeTakes(absl::Seconds(11)), Reason::kUnavailable);
 }
 
-TEST_F(MqttConnectionTest, AConnectionRetainsNothingAfterItsTakeover) {
+TEST_F(MqttConnectionTest, AMessageAfterATakeoverIsRetainedUnlessItsTopicHasChanged) {
   Connection* const old = Open("device");
-  const auto retain = [&](const char* topic) {
-    Send(old,
-         PacketWriter(Type::kPublish, 1).Text(topic).WithProperties(Version::k5).Finish(1) + "x");
+  Connection* const other = Open("other");
+  const auto retain = [this](Connection* from, const char* topic, const std::string& payload) {
+    PacketWriter publish(Type::kPublish, 1);
+    Send(from, publish.Text(topic).WithProperties(Version::k5).Finish(payload.size()) + payload);
   };
-  retain("in time");
   HoldChanges();
   Open("device");
-  retain("late");
+  retain(other, "cleared", "");
+  retain(other, "replaced", "new");
+  for (const char* const topic : {"cleared", "kept", "replaced"}) retain(old, topic, "late");
   ApplyChanges();
-  size_t retained = 0;
-  broker_.store.Read(
-      "/", {}, [&retained](const absl::StatusOr<Page>& page) { retained = page->messages.size(); });
+  std::vector<std::string> payloads;
+  broker_.store.Read("/", {}, [&payloads](const absl::StatusOr<Page>& page) {
+    for (const base::Bytes& each : page->messages)
+      payloads.emplace_back(Message::Parse(each)->body().view());
+  });
   broker_.Run();
-  EXPECT_EQ(retained, 1U);
+  EXPECT_EQ(payloads, (std::vector<std::string>{"late", "new"}));
 }
 
 }  // namespace
