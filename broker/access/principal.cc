@@ -30,8 +30,8 @@ PrincipalPointer NodePrincipal() { return std::make_shared<Node>(); }
 
 Decision DecideFor(const Principal& principal, const AccessRequest& request,
                    const Topology& topology, cluster::AccessRules* rules) {
-  if (request.kind == AccessRequest::Kind::kQueue && request.name == cluster::kMqttStateStream &&
-      !principal.name().empty())
+  if (request.kind == AccessRequest::Kind::kQueue && !principal.name().empty() &&
+      (request.name == cluster::kMqttStateStream || cluster::IsMqttRelay(request.name)))
     return Decision::kRefused;
   return principal.Decide(request, topology, rules);
 }

@@ -272,6 +272,15 @@ void ClientChannel::OnReply(const ReplyAddress& address, const base::Bytes& cont
   Deliver({.consumer_tag = reply_tag_, .first = subscriber_.NextTag(), .messages = {&message, 1}});
 }
 
+void ClientChannel::NoteDelivered(const cluster::Queue& queue, const base::Bytes& content) {
+  ++counters_.delivered_auto;
+  counters_.delivered_bytes += content.size();
+  if (!IsTraced()) return;
+  replication::DeliveredMessage message;
+  message.content = content;
+  Trace(queue, message);
+}
+
 // Costs only a comparison while the topology is unchanged.
 bool ClientChannel::IsTraced() {
   if (platform_.tracer == nullptr) return false;

@@ -119,6 +119,8 @@ class ClientChannel : public Publisher::Listener,
   bool Evict(std::string_view tag);
   void OnOutage(Outage outage);  // See Client::OnOutage().
   virtual void OnReply(const ReplyAddress& address, const base::Bytes& content);
+  // Counts and traces a message that the client gets without a consumer of its own.
+  void NoteDelivered(const cluster::Queue& queue, const base::Bytes& content);
   // Calls OnHeldTooLong() if a message from Get() is overdue. Returns when to call it again.
   std::optional<base::MonotonicTime> CheckDeadlines(base::MonotonicTime now);
   virtual ChannelRow Describe() const;

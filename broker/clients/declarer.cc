@@ -444,6 +444,20 @@ void Declarer::BindFor(std::string key, cluster::Binding binding, ResultFn<Chang
       std::move(done));
 }
 
+void Declarer::AdmitBinding(std::string key, cluster::Binding binding, ResultFn<Changed> done) {
+  binding = InVhost(std::move(binding), client_.vhost());
+  done =
+      Audited(client_, AuditEntryOf(cluster::AddBinding{binding}, *client_.platform().topology()),
+              std::move(done), [](const Changed&) { return false; });
+  access_.WhenDecided(
+      [this, binding = std::move(binding), key = std::move(key)](const Topology& topology) {
+        return CheckBinding(topology, binding, key);
+      },
+      AfterRate(1, [done = std::move(done)](Refusal refusal) mutable {
+        refusal ? done(*std::move(refusal)) : done(Changed());
+      }));
+}
+
 void Declarer::UnbindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done) {
   Submit(
       cluster::RemoveBinding{InVhost(std::move(binding), client_.vhost())},

@@ -58,6 +58,8 @@ class Declarer {
   void Unbind(cluster::Binding binding, ResultFn<Changed> done);
   // The same for a binding whose key only encodes `key`, which the permission must allow.
   void BindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done);
+  // Only checks, records and charges the binding. For a subscriber that has no queue of its own.
+  void AdmitBinding(std::string key, cluster::Binding binding, ResultFn<Changed> done);
   void UnbindFor(std::string key, cluster::Binding binding, ResultFn<Changed> done);
   // See Directory::FindBindings(). Needs the permissions of Bind() (CVE-2026-61837).
   void FindBindings(cluster::Binding like, ResultFn<Directory::Bindings> done);

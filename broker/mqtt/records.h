@@ -21,6 +21,8 @@ inline constexpr char kWillRow = 'w';      // Then the client id, a zero byte an
 // The first byte of a part's name. The protocol chooses the rest, except for this one: it is
 // followed by the name of a queue, which is deleted when no session has such a part.
 inline constexpr char kSharedPart = 's';
+// The session reads from a relay. That protects its client id like a queue.
+inline constexpr char kRelayPart[] = "r";
 
 std::string RowKey(char kind, std::string_view name);
 std::string RowPrefix(char kind, std::string_view client_id);  // With the zero byte.

@@ -54,7 +54,9 @@ absl::Status Sessions::Admit(const Claim& claim, const Table::Row* row) const {
   const bool is_added = claim.expiry_seconds > 0 && ExpiryOf(old) == absl::ZeroDuration();
   if (is_added && context_.quota != nullptr && !context_.quota->HasSpareMemory())
     return absl::ResourceExhaustedError(context_.quota->WhyStopped(Quota::kMemoryBytes));
-  if (claim.may_displace_users || old.user == claim.user || !HasShares(context_, claim.client_id))
+  if (claim.may_displace_users || old.user == claim.user) return absl::OkStatus();
+  const std::string relay = RowPrefix(kPartRow, claim.client_id) + kRelayPart;
+  if (!HasShares(context_, claim.client_id) && context_.table.Find(relay) == nullptr)
     return absl::OkStatus();
   return absl::PermissionDeniedError(
       "the client id belongs to another user, and this one may not configure its queues");

@@ -33,6 +33,7 @@
 namespace warren::broker {
 
 namespace mqtt {
+class Relays;
 class Store;
 }  // namespace mqtt
 
@@ -128,6 +129,7 @@ struct ClientPlatform {
   Converters* converters = nullptr;
   Latencies* latencies = nullptr;
   mqtt::Store* mqtt = nullptr;
+  mqtt::Relays* relays = nullptr;
   std::function<Counters*(std::string_view protocol)> counters;  // See Protocol::label.
   // Returns whether the only node of the queue is down. Null: never.
   std::function<bool(const cluster::Queue&)> is_down;

@@ -96,8 +96,9 @@ RoutingResult MessageRouter::RouteByTopic(const Topology& topology, const VhostV
   const std::vector<std::string>* const only = publication.only_queues;
   for (const QueuePointer* const queue : buffer_.queues()) {
     const bool is_wanted = only == nullptr || std::ranges::binary_search(*only, (*queue)->name);
-    if (is_wanted && cluster::IsMqttQueue((*queue)->name) && !known.contains(queue))
-      queues.push_back(queue);
+    const bool is_mqtt =
+        cluster::IsMqttQueue((*queue)->name) || cluster::IsMqttRelay((*queue)->name);
+    if (is_wanted && is_mqtt && !known.contains(queue)) queues.push_back(queue);
   }
   return result;
 }

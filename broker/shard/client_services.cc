@@ -44,6 +44,7 @@ void ClientServices::Provide(ClientPlatform* platform) {
   platform->converters = &converters_;
   platform->latencies = &latencies_;
   platform->mqtt = &shared_->mqtt;
+  platform->relays = &relays_;
 }
 
 void ClientServices::UpdateServerProperties(const Topology& topology) {

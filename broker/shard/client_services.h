@@ -7,6 +7,7 @@
 #include "broker/clients/converters.h"
 #include "broker/clients/exchange_watchers.h"
 #include "broker/clients/unfinished_bodies.h"
+#include "broker/mqtt/relay.h"
 #include "broker/ports/latencies.h"
 #include "broker/ports/platform.h"
 #include "broker/shard/shared_state.h"
@@ -33,6 +34,7 @@ class ClientServices {
   UnfinishedBodies unfinished_;
   ExchangeWatchers exchange_watchers_;
   Converters converters_;
+  mqtt::Relays relays_;
   Latencies latencies_;
   ClientConfig config_;
   std::string cluster_name_;  // In config_.server_properties, like the next one.

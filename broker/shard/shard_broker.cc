@@ -231,6 +231,8 @@ void ShardBroker::BeginClients() {
   platform_.incarnation = shared_->node->identity().incarnation;
   platform_.cluster = UniqueClusterName(shared_->node->identity());
   platform_.shard = number_;
+  platform_.relays->Begin(&platform_,
+                          [this] { return last_connection_ += shared_->shards.size(); });
   if (shared_->node->ShardOfGroup(kCatalogGroup) == number_)
     shared_->mqtt.Begin(&platform_, shared_->logger);
   shard_->SetNoteTaker([this](replication::NodeId from, const base::Bytes& note) {
@@ -437,6 +439,7 @@ void ShardBroker::CheckOwner(const cluster::ExclusiveOwner& owner) {
   const bool may_be_open = owner.incarnation == shared_->node->identity().incarnation;
   Client* const client = may_be_open ? clients_.Find(owner.connection) : nullptr;
   if (client != nullptr) return client->OnExclusiveQueue();
+  if (may_be_open && platform_.relays->Has(owner.connection)) return;
   directory_->Submit(
       cluster::DropOwner{
           .node = owner.node, .incarnation = owner.incarnation, .connection = owner.connection},

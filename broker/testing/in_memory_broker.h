@@ -65,7 +65,11 @@ class InMemoryBroker {
   // Runs the task in the next turn.
   void Defer(absl::AnyInvocable<void()> task) { deferred_.push_back(std::move(task)); }
   void UseHandles(QueueHandles* other) { platform_.handles = other; }  // For clients only.
-  void UseMqtt(mqtt::Store* store) { platform_.mqtt = store; }
+  void UseMqtt(mqtt::Store* store, mqtt::Relays* relays) {
+    platform_.mqtt = store;
+    platform_.relays = relays;
+  }
+  uint64_t NewConnectionId() { return ++last_connection_; }
   void Trace(Tracer* tracer) { platform_.tracer = tracer; }
   void TakeDown(std::string queue) {  // Simulates that the queue's node is down.
     platform_.is_down = [name = std::move(queue)](const cluster::Queue& asked) {

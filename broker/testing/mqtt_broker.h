@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/mqtt/relay.h"
 #include "broker/mqtt/store.h"
 #include "broker/testing/fake_stream.h"
 #include "broker/testing/in_memory_broker.h"
@@ -15,7 +16,8 @@ class MqttBroker final : public InMemoryBroker, private QueueHandles {
  public:
   MqttBroker() {
     UseHandles(this);
-    UseMqtt(&store);
+    UseMqtt(&store, &relays_);
+    relays_.Begin(&platform(), [this] { return NewConnectionId(); });
     store.Begin(&platform(), {});
   }
 
@@ -35,6 +37,8 @@ class MqttBroker final : public InMemoryBroker, private QueueHandles {
     return stream;
   }
   void CatchUp(cluster::GroupId, CaughtUpFn then) override { then(CaughtUp::kExecuted); }
+
+  mqtt::Relays relays_;
 };
 
 }  // namespace warren::broker::testing

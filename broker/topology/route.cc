@@ -80,6 +80,7 @@ void VhostView::RouteByName(const RouteInput& input, RouteBuffer* buffer) const 
   for (const std::string_view key : input.keys) {
     const NamedQueue* queue = queues_.Find(key);
     if (queue == nullptr || !TakesMessages(*queue->record)) continue;
+    if (queue->record->owner && cluster::IsMqttRelay(key)) continue;
     if (!found.Note(Destination::Queue(queue->slot))) continue;
     buffer->queues_.push_back(&queue->record);
   }

@@ -228,9 +228,9 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   // arguments. A policy for all other queues must not weaken them.
   const bool is_waiting = name.starts_with("amq.dead-letters-");
   const bool is_mqtt_state = queue->name == kMqttStateStream;
+  const bool is_exempt = is_waiting || is_mqtt_state || (queue->owner && IsMqttRelay(name));
   const auto match = [&](PolicyKind kind) {
-    return is_waiting || is_mqtt_state ? nullptr
-                                       : MatchQueue(vhost, kind, name, queue->type, arguments);
+    return is_exempt ? nullptr : MatchQueue(vhost, kind, name, queue->type, arguments);
   };
   const Policy* policy = match(PolicyKind::kUser);
   const Policy* operator_policy = match(PolicyKind::kOperator);

@@ -342,6 +342,10 @@ ConnectionRow Connection::Describe() const {
   return row;
 }
 
+bool Connection::Consumes() const {
+  return SocketClient::Consumes() || (session_ != nullptr && session_->relay() != nullptr);
+}
+
 void Connection::CheckPermissions() {
   if (session_ != nullptr && !is_over_) session_->CheckPermissions();
 }

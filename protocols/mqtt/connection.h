@@ -55,6 +55,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void OnOutage(Outage outage) override;
   void Disconnect(std::string_view reason) override;
   ConnectionRow Describe() const override;
+  bool Consumes() const override;
   std::string_view client_id() const override { return terms_.client_id; }
 
   // ---- For its session

@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 #include "broker/messages/mqtt_topic.h"
 #include "broker/routing/stable_hash.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "protocols/mqtt/session.h"
 
 namespace warren::broker::mqtt {
@@ -30,6 +31,10 @@ std::string ReceivedValue(uint64_t mark, Progress progress) {
   base::PutFixed64(&value, mark);
   base::PutFixed8(&value, static_cast<uint8_t>(progress));
   return value;
+}
+
+std::string_view SourceOf(const cluster::Queue& queue) {  // See Subscription::queue.
+  return cluster::IsMqttRelay(queue.name) ? std::string_view() : queue.name;
 }
 
 // A queue that was declared again repeats its keys.
@@ -91,10 +96,34 @@ void Sender::Deliver(const Deliveries& deliveries) {
 void Sender::Flush() {
   if (is_held_ || is_reading_ || !SendFrom(&retained_)) return;
   SendFrom(&acknowledged_);
-  SendFrom(&unacknowledged_);
+  if (SendFrom(&unacknowledged_)) SendRelayed();
   if (!scans_.empty() && !is_stopped_ && unwritten_.empty() &&
       session_.connection().TakesMessages())
     ReadRetained();
+}
+
+bool Sender::TakeRelayed() {
+  RelayReader* const relay = session_.relay();
+  std::optional<base::Bytes> content = relay == nullptr ? std::nullopt : relay->Read();
+  if (!content) return false;
+  session_.NoteDelivered(*relay->queue(), *content);
+  unacknowledged_.PushBack({.content = *std::move(content), .queue = relay->queue()});
+  return true;
+}
+
+void Sender::SendRelayed() {
+  constexpr int kMessagesPerTurn = 1024;
+  for (int i = 0; i < kMessagesPerTurn; ++i) {
+    if (is_stopped_ || !TakesMessages() || !TakeRelayed() || !SendFrom(&unacknowledged_)) return;
+  }
+  session_.FlushLater();
+}
+
+// A client that does not read must not collect one backlog after the other.
+void Sender::KeepRelayed() {
+  if (!unacknowledged_.empty()) return;
+  while (TakeRelayed()) {
+  }
 }
 
 // Returns whether it has sent all.
@@ -127,8 +156,8 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
   const Received received = Received::From(*message);
   Outgoing chosen = outgoing;
   if (!chosen.selection)
-    chosen.selection =
-        session_.subscriptions().Select(outgoing.queue->name, received, session_.publisher_hash());
+    chosen.selection = session_.subscriptions().Select(SourceOf(*outgoing.queue), received,
+                                                       session_.publisher_hash());
   // A slash in a key of another protocol can match a binding whose permission does not cover it.
   const bool has_slash =
       !received.publisher && absl::StrContains(base::Text(message->routing_key()), '/');

@@ -46,6 +46,7 @@ class Sender {
   bool TakesMessages() const;
 
   void Deliver(const Deliveries& deliveries);
+  void KeepRelayed();  // Takes the relay's messages, because a filter moves to a queue.
   void SendRetained(RetainedRequest request);  // Replaces one with the same filter.
   void CancelRetained(std::string_view filter);
   void OnAcknowledgement(Type type, const Acknowledgement& packet);
@@ -78,6 +79,8 @@ class Sender {
     bool awaits_store = false;
   };
 
+  bool TakeRelayed();
+  void SendRelayed();
   bool SendFrom(base::Ring<Outgoing>* line);
   bool Send(base::Ring<Outgoing>* line);
   void CheckAccess(base::Ring<Outgoing>* line, std::string key);
@@ -95,7 +98,7 @@ class Sender {
 
   MqttSession& session_;
   base::Ring<Outgoing> retained_;
-  base::Ring<Outgoing> unacknowledged_;  // From the queue for QoS 0.
+  base::Ring<Outgoing> unacknowledged_;  // From the queue for QoS 0, or the relay.
   base::Ring<Outgoing> acknowledged_;    // From the other queues.
   std::list<RetainedRequest> scans_;
   absl::btree_map<uint16_t, InFlight> in_flight_;

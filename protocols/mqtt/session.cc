@@ -122,6 +122,7 @@ QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {
   QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange};
   for (const auto& [name, each] : subscriptions_.all())
     needs.bound_keys.push_back(KeyOf(each.filter()));
+  if (relay_ != nullptr) needs.read_queues = {QueueOfSession(connection_.client_id(), 0)};
   return needs;
 }
 
@@ -425,6 +426,7 @@ void MqttSession::OnCancelledByBroker(const std::string& /*tag*/, ConsumerEnd wh
 void MqttSession::Release() {
   receiver_.Stop();
   sender_.Stop();
+  relay_.reset();
   ClientChannel::Release();
   ReleaseClaim();
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/clients/client_channel.h"
+#include "broker/mqtt/relay.h"
 #include "broker/mqtt/store.h"
 #include "protocols/mqtt/connection.h"
 #include "protocols/mqtt/receiver.h"
@@ -22,7 +23,7 @@ namespace warren::broker::mqtt {
 // the subscriptions. Its Receiver has the client's messages, and its Sender those for the client.
 //
 // Thread safety: its shard only.
-class MqttSession final : public ClientChannel {
+class MqttSession final : public ClientChannel, private RelayReader::Listener {
  public:
   explicit MqttSession(Connection* connection);
 
@@ -41,6 +42,7 @@ class MqttSession final : public ClientChannel {
   bool is_in_doubt() const { return is_in_doubt_; }            // See SessionRecord.
   uint64_t publisher_hash() const { return publisher_hash_; }  // See Envelope::publisher.
   const Subscriptions& subscriptions() const { return subscriptions_; }
+  RelayReader* relay() const { return relay_.get(); }  // May be null.
   Store& store() const { return *connection_.platform().mqtt; }
   using ClientChannel::Guard;
   using ClientChannel::ReportError;
@@ -95,6 +97,9 @@ class MqttSession final : public ClientChannel {
   void ConsumeFrom(const Subscription& subscription, Step done);
   void StartConsumer(const QueuePointer& queue, Step done);
   void Bind(Subscription added, Step done);
+  void BindRelay(Subscription added, Step done);
+  void Replace(Subscription added, Step done);
+  void Remove(const Subscription& subscription, Step done);
   void RemoveBindings(std::string key, std::vector<cluster::Binding> bindings, Step done);
   void LeaveShare(const std::string& queue, Step done);
   void ChargeSubscriptions();
@@ -102,6 +107,10 @@ class MqttSession final : public ClientChannel {
   void Deliver(const Deliveries& deliveries) override { sender_.Deliver(deliveries); }
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
   bool TakesMessages() const override { return sender_.TakesMessages(); }
+  void OnRelayed() override { FlushLater(); }
+  void OnRelayEnded(const amqp::ReplyError& why) override {
+    connection_.Fail(Error{Reason::kUnavailable, why.text});
+  }
   void OnRoom() override { receiver_.Continue(); }
   void OnAccessDecided() override { receiver_.Continue(); }
   void OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue,
@@ -115,6 +124,7 @@ class MqttSession final : public ClientChannel {
   QuotaCharge memory_;
   Receiver receiver_{this};
   Sender sender_{this};
+  std::unique_ptr<RelayReader> relay_;
   std::unique_ptr<Request> request_;
   std::vector<std::string> aliases_;  // The topics of the client's aliases, from 1 on.
   std::string will_key_;              // Empty: no will.

@@ -119,6 +119,15 @@ void MqttSession::Add(Subscription added, Step done) {
   QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange,
                            .bound_keys = {KeyOf(added.filter())},
                            .read_queues = {added.queue}};
+  // A session that has ceased to be stored may still have its queue.
+  if (!is_stored() && !added.is_shared() && added.options.qos == 0 &&
+      subscriber().Find(TagOf(added.queue)) == nullptr) {
+    needs.deleted_queues = {added.queue};
+    return access().Require(std::move(needs), [this, added = std::move(added),
+                                               done = std::move(done)](Refusal refusal) mutable {
+      refusal ? done(std::move(refusal)) : BindRelay(std::move(added), std::move(done));
+    });
+  }
   const auto subscription = std::make_shared<const Subscription>(std::move(added));
   const bool is_new_member = subscription->is_shared() && request_ != nullptr &&
                              subscriptions_.Find(subscription->name) == nullptr;
@@ -167,8 +176,6 @@ void MqttSession::ConsumeFrom(const Subscription& subscription, Step done) {
                          (is_stored() && config.durable_queue_type == cluster::QueueType::kQuorum);
   queue.arguments.Set("x-queue-type", is_quorum ? "quorum" : "classic");
   if (subscription.is_shared()) queue.arguments.Set(kShareArgument, true);
-  if (queue.exclusive && subscription.options.qos == 0)
-    queue.arguments.Set("x-max-length-bytes", static_cast<int64_t>(config.qos0_bytes_max));
   declarer().DeclareQueue(
       std::move(queue),
       Guard([this, done = std::move(done)](const DirectoryResult<QueueDeclared>& result) mutable {
@@ -196,29 +203,62 @@ void MqttSession::StartConsumer(const QueuePointer& queue, Step done) {
           }));
 }
 
-// The new binding precedes the removal of the old one, so that no message is missed.
 void MqttSession::Bind(Subscription added, Step done) {
   const cluster::Binding binding = added.ToBinding(connection_.mqtt_config().exchange);
-  const std::string key = KeyOf(added.filter());
+  std::string key = KeyOf(added.filter());
   added.bindings = {binding};
-  declarer().BindFor(
-      key, binding,
-      Guard([this, key, added = std::move(added),
-             done = std::move(done)](const DirectoryResult<Changed>& result) mutable {
-        if (Refusal refusal = RefusalOf(result)) return done(std::move(refusal));
-        std::vector<cluster::Binding> replaced;
-        if (const Subscription* const old = subscriptions_.Find(added.name)) {
-          replaced = old->bindings;
-          memory_.Set(memory_.bytes() - MemoryOf(*old));
-        }
-        std::erase_if(replaced, [&binding = added.bindings.front()](const cluster::Binding& each) {
-          return each.destination == binding.destination &&
-                 each.arguments.Sorted() == binding.arguments.Sorted();
-        });
-        memory_.Set(memory_.bytes() + MemoryOf(added));
-        subscriptions_.Put(std::move(added));
-        RemoveBindings(key, std::move(replaced), std::move(done));
-      }));
+  declarer().BindFor(std::move(key), binding,
+                     Guard([this, added = std::move(added), done = std::move(done)](
+                               const DirectoryResult<Changed>& result) mutable {
+                       if (Refusal refusal = RefusalOf(result)) return done(std::move(refusal));
+                       Replace(std::move(added), std::move(done));
+                     }));
+}
+
+// The subscriber needs the same permissions as with a queue.
+void MqttSession::BindRelay(Subscription added, Step done) {
+  const Config& config = connection_.mqtt_config();
+  cluster::Binding binding = added.ToBinding(config.exchange);
+  std::string key = KeyOf(added.filter());
+  added.queue = std::string();
+  auto bind = [this, &config, added = std::move(added),
+               done = std::move(done)](const DirectoryResult<Changed>& result) mutable {
+    if (Refusal refusal = RefusalOf(result)) return done(std::move(refusal));
+    if (relay_ == nullptr) {
+      relay_ = std::make_unique<RelayReader>(
+          connection_.platform().relays, &connection_, connection_.client_id(),
+          RelayReader::Settings{config.exchange, config.qos0_bytes_max},
+          static_cast<RelayReader::Listener*>(this));
+      SetPart(kRelayPart, "", nullptr);
+    }
+    const std::string binding_key = added.binding_key;
+    relay_->Bind(binding_key,
+                 [this, added = std::move(added), done = std::move(done)](Refusal refusal) mutable {
+                   refusal ? done(std::move(refusal)) : Replace(std::move(added), std::move(done));
+                 });
+  };
+  declarer().AdmitBinding(std::move(key), std::move(binding), Guard(std::move(bind)));
+}
+
+// The new binding precedes the removal of the old one, so that no message is missed.
+void MqttSession::Replace(Subscription added, Step done) {
+  const Subscription* const found = subscriptions_.Find(added.name);
+  std::optional<Subscription> old = found == nullptr ? std::nullopt : std::optional(*found);
+  if (!old) memory_.Set(memory_.bytes() + MemoryOf(added));
+  if (old && !added.is_relayed()) {
+    std::erase_if(old->bindings, [&binding = added.bindings.front()](const cluster::Binding& each) {
+      return each.destination == binding.destination &&
+             each.arguments.Sorted() == binding.arguments.Sorted();
+    });
+    if (old->is_relayed()) sender_.KeepRelayed();
+  }
+  subscriptions_.Put(std::move(added));
+  old ? Remove(*old, std::move(done)) : done(std::nullopt);
+}
+
+void MqttSession::Remove(const Subscription& subscription, Step done) {
+  if (subscription.is_relayed()) return relay_->Unbind(subscription.binding_key, std::move(done));
+  RemoveBindings(KeyOf(subscription.filter()), subscription.bindings, std::move(done));
 }
 
 void MqttSession::RemoveBindings(std::string key, std::vector<cluster::Binding> bindings,
@@ -255,9 +295,8 @@ void MqttSession::Unsubscribe(std::string_view name) {
     memory_.Set(memory_.bytes() - bytes);
     EndFilter(CodeOf(Reason::kSuccess));
   };
-  if (!found->is_shared())
-    return RemoveBindings(KeyOf(found->filter()), found->bindings, std::move(finish));
-  LeaveShare(found->queue, std::move(finish));
+  found->is_shared() ? LeaveShare(found->queue, std::move(finish))
+                     : Remove(*found, std::move(finish));
 }
 
 void MqttSession::LeaveShare(const std::string& queue, Step done) {

@@ -27,6 +27,7 @@ struct Subscription {
   std::string ToPart() const;
 
   bool is_shared() const { return filter_at > 0; }
+  bool is_relayed() const { return queue.empty(); }  // See Relay.
   std::string_view filter() const { return std::string_view(name).substr(filter_at); }
 
   std::string name = {};  // As in SUBSCRIBE.
@@ -61,7 +62,8 @@ class Subscriptions {
 
   // Returns nullopt if the bindings that have led the message into `queue` were too wide, or have
   // the option No Local. If none of them explains a message, its subscription has changed
-  // since, or an operator has routed it there. `self` is the client's Envelope::publisher.
+  // since, or an operator has routed it there. `queue` is empty for a relay. `self` is the client's
+  // Envelope::publisher.
   std::optional<Selection> Select(std::string_view queue, const Received& message,
                                   uint64_t self) const;
 

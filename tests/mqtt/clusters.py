@@ -51,6 +51,17 @@ class ThreeNodes(WithCluster):
         self.assertEqual(self.connect(self.b).publish("t", b"news"), 0)
         self.assertEqual(self.connect(self.c, "device", **STORED).receive().payload, b"news")
 
+    def test_subscribers_without_queues_get_the_messages_of_all_nodes(self):
+        readers = [self.subscriber(node, "t", qos=0) for node in (self.a, self.b)]
+        self.subscriber(self.c, "only/c", qos=0)
+        self.nodes.await_votes()
+        self.assertEqual(self.connect(self.c).publish("t", b"first"), 0)
+        self.c.kill()
+        writer = self.connect(self.b)
+        await_that(lambda: writer.publish("only/c") == 0x10, "the filters of the dead node have ended", 120)
+        writer.publish("t", b"second")
+        self.assertEqual([payloads(each.receive_until(b"second")) for each in readers], [[b"first"]] * 2)
+
     def test_a_frozen_node_gives_up_its_client_when_it_returns(self):
         old = self.subscriber(self.a, "t", "device", **STORED)
         self.nodes.await_votes()

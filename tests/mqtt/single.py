@@ -313,14 +313,6 @@ class OneNode(MqttTest):
         node.ctl("set_vm_memory_high_watermark", "0.6")
         self.assertEqual(reader.receive().payload, b"later")
 
-    def test_a_slow_subscriber_loses_counted_messages_with_qos_0(self):
-        node = self.start({"warren.mqtt.qos0_backlog_max": "100KB"})
-        self.subscriber(node, "t", "slow", qos=0)
-        writer = self.connect(node)
-        for _ in range(400):
-            writer.publish("t", bytes(100_000))
-        self.assertRegex(node.ctl("balance", "mqtt-subscription-slowqos0"), r"over the length limit +[1-9]")
-
     def test_doctor_names_a_shared_client_id_and_dropped_messages_but_no_offline_session(self):
         node = self.start({"warren.mqtt.qos0_backlog_max": "100KB"})
         self.subscriber(node, "offline", "offline", **STORED).disconnect()

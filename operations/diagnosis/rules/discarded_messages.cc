@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "cluster/catalog/records/mqtt_names.h"
 #include "operations/diagnosis/rule.h"
 
 namespace warren::operations {
@@ -123,6 +124,10 @@ std::optional<Finding> JudgeRemovals(const Recurrence& event) {
     finding.summary = "A consumer of a stream has missed messages";
     finding.evidence += " had been removed when a consumer wanted them.";
     finding.next_step = "Make the consumer faster, or let the stream retain more.";
+  } else if (event.topic.detail == cluster::kMqttSlowSubscriber) {
+    finding.summary = "A slow MQTT subscriber loses messages with QoS 0";
+    finding.evidence += " were dropped before it took them.";
+    finding.next_step = "Make the subscriber faster, or raise warren.mqtt.qos0_backlog_max.";
   } else if (kind == NameOf(LossReason::kQueueExpired) && event.Total() >= kMessagesMin) {
     finding.summary = "A queue has expired with messages in it";
     finding.evidence += " were deleted with the queue, because it was unused.";
