@@ -23,6 +23,8 @@ inline constexpr char kWillRow = 'w';      // Then the client id, a zero byte an
 inline constexpr char kSharedPart = 's';
 // The session reads from a relay. That protects its client id like a queue.
 inline constexpr char kRelayPart[] = "r";
+// The client has sent DISCONNECT, but its connection still needs the session.
+inline constexpr char kNoWillPart[] = "w";
 
 std::string RowKey(char kind, std::string_view name);
 std::string RowPrefix(char kind, std::string_view client_id);  // With the zero byte.

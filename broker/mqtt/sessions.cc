@@ -62,6 +62,17 @@ absl::Status Sessions::Admit(const Claim& claim, const Table::Row* row) const {
       "the client id belongs to another user, and this one may not configure its queues");
 }
 
+void Sessions::DropCancelledWill(std::string_view client_id, SessionRecord* record,
+                                 Table::Change* change) const {
+  const std::string key = RowPrefix(kPartRow, client_id) + kNoWillPart;
+  if (context_.table.Find(key) != nullptr) {
+    record->will.reset();
+    change->Erase(key);
+  } else if (record->will) {
+    change->Require(key, 0);
+  }
+}
+
 void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   const Claim& claim = locals_.at(connection).claim;
   const std::string key = RowKey(kSessionRow, claim.client_id);
@@ -75,7 +86,8 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   Claimed::Past past = claim.is_clean ? Claimed::Past::kEnded : Claimed::Past::kNone;
   bool is_in_doubt = false;
   if (row != nullptr) {
-    const SessionRecord old = SessionRecord::Decode(row->value());
+    SessionRecord old = SessionRecord::Decode(row->value());
+    DropCancelledWill(claim.client_id, &old, &change);
     const absl::Duration offline_for = OfflineFor(claim.client_id);
     // Anybody can leave an empty session. A client that resumed it would not subscribe.
     const bool is_foreign = old.user != claim.user && !HasSubscriptions(context_, claim.client_id);
@@ -367,6 +379,7 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   const absl::Duration offline_for = OfflineFor(client_id);
   Table::Change change;
   change.Require(row.key(), row.version());
+  DropCancelledWill(client_id, &record, &change);
   if (offline_for >= DelayOfWill(record)) {
     wills_.MakeDue(client_id, row.version(), *record.will, &change);
     if (!base::IsPlanted<PlantedBug::kMqttWillStays>(context_.platform.config->planted_bug))

@@ -69,6 +69,8 @@ class Sessions {
   using Ids = std::set<std::string, std::less<>>;
 
   absl::Status Admit(const Claim& claim, const Table::Row* row) const;
+  void DropCancelledWill(std::string_view client_id, SessionRecord* record,
+                         Table::Change* change) const;
   void TryToTake(uint64_t connection, AnswerFn<Claimed> done);
   void OnTaken(uint64_t connection, uint64_t version, Claimed claimed, AnswerFn<Claimed> done);
   void TryToRelease(uint64_t connection);

@@ -333,6 +333,8 @@ void MqttSession::OnDisconnect(const Acknowledgement& packet) {
         *expiry, connection_.mqtt_config().session_expiry_seconds_max.value_or(UINT32_MAX));
   }
   if (packet.reason == Reason::kSuccess) farewell_.sends_will = false;
+  if (!farewell_.sends_will && !will_key_.empty() && has_claimed_ && AwaitsQueues())
+    store().SetPart(connection_.vhost(), connection_.id(), kNoWillPart, "", nullptr);
   is_busy_ = is_disconnecting_ = true;  // Flush() closes the connection after the earlier messages.
   publisher().RestartStallTimer();
   FlushLater();
@@ -358,7 +360,7 @@ void MqttSession::Flush() {
 // the retained messages to the store at once, and precedes the end of the connection.
 void MqttSession::ContinueDisconnecting() {
   if (const Refusal refusal = publisher().CheckStalled()) return connection_.Fail(*refusal);
-  if (publisher().has_waiting() || receiver_.HasOpenExchanges()) return;
+  if (AwaitsQueues()) return;
   if (has_claimed_ && !will_key_.empty() && !farewell_.sends_will) {
     sender_.Stop();
     connection_.StartCloseTimer();

@@ -79,6 +79,7 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void OnPublish(uint8_t first, const base::Bytes& body);
   void OnAcknowledgement(Type type, const Acknowledgement& packet);
   void OnDisconnect(const Acknowledgement& packet);
+  bool AwaitsQueues() { return publisher().has_waiting() || receiver_.HasOpenExchanges(); }
   void ContinueDisconnecting();
   void OnClaimEnded(Eviction why);
   void EndConnection();

@@ -27,6 +27,15 @@ class WithCluster(MqttTest):
         self.addCleanup(node.group.thaw)
         os.waitid(os.P_PID, node.group.process.pid, os.WSTOPPED)  # Its threads may run a little longer.
 
+    def hold_queue(self, topic):
+        """Binds the classic queue q on node c to the topic, and freezes that node."""
+        self.connect(self.a)
+        self.nodes.await_votes()
+        client = self.c.client()
+        client.ask("queue.declare", {"queue": "q", "durable": True})
+        client.ask("queue.bind", {"queue": "q", "exchange": "amq.topic", "routing-key": topic})
+        self.freeze(self.c)
+
 
 class ThreeNodes(WithCluster):
     def test_the_will_of_a_dead_node_is_sent_once_and_its_session_continues(self):
@@ -99,6 +108,15 @@ class ThreeNodes(WithCluster):
         self.assertEqual(select.select([client.socket], [], [], 0.2)[0], [])
         self.b.group.thaw()
         client.await_end()
+
+    def test_disconnect_cancels_the_will_although_a_message_waits_for_a_queue(self):
+        reader = self.subscriber(self.b, "will")
+        client = self.connect(self.a, "device", will={"topic": "will", "payload": b"false", "qos": 1}, **STORED)
+        self.hold_queue("t")
+        client.send(client.encode_publish("t", qos=2) + client.encode_publish("mark", b"x", retain=True) + mqtt.packet("DISCONNECT"))
+        await_that(lambda: "mark" in self.a.ctl("list_retained_messages"), "the node has read the packets")
+        self.connect(self.b, "device", **STORED).publish("will", b"end")
+        self.assertEqual(reader.receive_until(b"end"), [])
 
     def test_a_client_gets_an_answer_without_a_majority(self):
         self.connect(self.a)
