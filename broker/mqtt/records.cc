@@ -1,5 +1,7 @@
 #include "broker/mqtt/records.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 #include "amqp/wire.h"
@@ -77,6 +79,25 @@ SessionRecord SessionRecord::Decode(const base::Bytes& bytes) {
   record.user = reader.LengthPrefixed().value_or("");
   if (reader.remaining() > 0) record.will = ReadWill(bytes, &reader);
   return reader.ok() ? record : SessionRecord{.expiry_seconds = kNeverExpires};
+}
+
+std::string WaitingWill::Encode() const {
+  std::string out;
+  for (const uint64_t each : {node.value(), version, uint64_t{queues.size()}})
+    base::PutVarint64(&out, each);
+  for (const std::string& name : queues) base::PutLengthPrefixed(&out, name);
+  return out.append(due.view());
+}
+
+WaitingWill WaitingWill::Decode(const base::Bytes& bytes) {
+  base::Reader reader(bytes.view());
+  WaitingWill waiting{.node = cluster::NodeId(reader.Varint64().value_or(0)),
+                      .version = reader.Varint64().value_or(0)};
+  for (uint64_t left = reader.Varint64().value_or(0); left > 0 && reader.ok(); --left)
+    waiting.queues.emplace_back(reader.LengthPrefixed().value_or(""));
+  std::ranges::sort(waiting.queues);
+  if (reader.ok()) waiting.due = bytes.Slice(bytes.size() - reader.remaining());
+  return waiting;
 }
 
 std::string DueWill::Encode() const {

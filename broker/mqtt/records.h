@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
 #include "cluster/catalog/records/records.h"
@@ -16,7 +17,8 @@ inline constexpr char kClearedRow = 'c';   // Then a part of a topic's hash; see
 inline constexpr char kPartRow = 'p';      // Then the client id, a zero byte and the part's name.
 inline constexpr char kRetainedRow = 'r';  // Then the topic. The value is a stored message.
 inline constexpr char kSessionRow = 's';   // Then the client id.
-inline constexpr char kWillRow = 'w';      // Then the client id, a zero byte and a number.
+inline constexpr char kWaitingWillRow = 'v';  // Then like the next.
+inline constexpr char kWillRow = 'w';         // Then the client id, a zero byte and a number.
 
 // The first byte of a part's name. The protocol chooses the rest, except for this one: it is
 // followed by the name of a queue, which is deleted when no session has such a part.
@@ -64,6 +66,17 @@ struct DueWill {
 
   std::string Encode() const;
   static DueWill Decode(const base::Bytes& bytes);  // A malformed one has no origin.
+};
+
+// A will that some queues have not stored yet.
+struct WaitingWill {
+  cluster::NodeId node = {};  // It tries again.
+  uint64_t version = 0;       // Of the row that the will had while it was due.
+  std::vector<std::string> queues = {};
+  base::Bytes due = {};  // An encoded DueWill.
+
+  std::string Encode() const;
+  static WaitingWill Decode(const base::Bytes& bytes);  // A malformed one has no `due`.
 };
 
 // The queues of a session have RabbitMQ's names, unless these would be too long.

@@ -307,17 +307,10 @@ void Sessions::OnPartChanged(const Table::Row* before, const Table::Row* after, 
 // ---- Ending connections and sessions
 
 // A session of this node without a Local belongs to an earlier process, or to a failed claim.
-bool Sessions::IsLost(cluster::NodeId node) const {
-  if (node == context_.platform.node) return true;
-  return context_.duties.is_in_charge &&
-         (std::ranges::count(context_.duties.lost_nodes, node) > 0 ||
-          context_.platform.topology()->FindMember(node) == nullptr);
-}
-
 void Sessions::Tick() {
   for (const uint64_t connection : std::exchange(failed_releases_, {})) TryToRelease(connection);
   for (const auto& [node, ids] : elsewhere_) {
-    if (ids.empty() || !IsLost(node)) continue;
+    if (ids.empty() || !context_.StandsInFor(node)) continue;
     for (auto id = ids.begin(); id != ids.end() && reviewed_.size() < kReviewsMax; ++id)
       Review(*id);
   }

@@ -80,7 +80,6 @@ class Sessions {
   // Returns the node under which the session is in elsewhere_.
   std::optional<cluster::NodeId> PlaceOf(const SessionRecord& record) const;
   void TrackOffline(const std::string& client_id, const SessionRecord* record);
-  bool IsLost(cluster::NodeId node) const;
   void StoreDoubts();
   void Review(const std::string& client_id);
   void Advance(const Table::Row& row, SessionRecord record, AnswerFn<Done> done);

@@ -1,6 +1,7 @@
 // VhostContext: what the parts of a vhost's state share.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -43,6 +44,14 @@ struct VhostContext {
   bool IsInDoubt(const SessionRecord& record) const {
     return record.is_in_doubt ||
            (record.origin == origin ? record.history != History() : !follows_switchover);
+  }
+
+  // Returns whether this node must do what `node` has left undone. That includes an earlier process
+  // or table of this node.
+  bool StandsInFor(cluster::NodeId node) const {
+    if (node == platform.node) return true;
+    return duties.is_in_charge && (std::ranges::count(duties.lost_nodes, node) > 0 ||
+                                   platform.topology()->FindMember(node) == nullptr);
   }
 
   QueuePointer FindQueue(std::string_view name) const {

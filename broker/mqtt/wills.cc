@@ -21,7 +21,9 @@ class Wills::Sending final : private QueuePublisher {
       : owner_(*owner),
         context_(owner->context_),
         row_(row),
-        due_(DueWill::Decode(row.value())),
+        waiting_(HasWaited() ? WaitingWill::Decode(row.value())
+                             : WaitingWill{.version = row.version(), .due = row.value()}),
+        due_(DueWill::Decode(waiting_.due)),
         client_id_(row_.key().substr(1, row_.key().find('\0') - 1)),
         begun_(context_.platform.now()) {
     context_.platform.post(lifetime_.Guard([this] { Begin(); }));
@@ -36,7 +38,7 @@ class Wills::Sending final : private QueuePublisher {
   }
   void Tick() {
     if (context_.platform.now() - begun_ >= absl::Seconds(1)) waiters_.clear();
-    if (!is_erased_ || unanswered_ > 0 || failed_.empty()) return;
+    if (is_writing_ || unanswered_ > 0 || failed_.empty()) return;
     unsent_ = std::exchange(failed_, {});
     unanswered_ = unsent_.size();
     SendUnsent();
@@ -44,6 +46,8 @@ class Wills::Sending final : private QueuePublisher {
 
  private:
   static constexpr absl::Duration kRetriesLast = absl::Minutes(10);  // For an unavailable queue.
+
+  bool HasWaited() const { return row_.key().starts_with(kWaitingWillRow); }
 
   void Begin() {
     const absl::StatusOr<Message> message = Message::Parse(due_.will.message);
@@ -59,6 +63,7 @@ class Wills::Sending final : private QueuePublisher {
     head.envelope = encoded;
     content_ = EncodeMessage(head, base::BytesChain(message->body()));
     message_ = *Message::Parse(content_);
+    if (HasWaited()) return Route();
     if (due_.will.user.empty()) return Retain();
     Peer peer;
     peer.is_loopback = true;
@@ -117,7 +122,7 @@ class Wills::Sending final : private QueuePublisher {
         amqp::PropertiesView::Parse(message_.properties()).value_or(amqp::PropertiesView());
     absl::StatusOr<queue::NewMessage> described = DescribeMessage(properties, message_.size(), {});
     if (!described.ok()) return Refuse(std::string(described.status().message()));
-    described->producer = VhostContext::StampOf(due_.series, row_.version());
+    described->producer = VhostContext::StampOf(due_.series, waiting_.version);
     const std::array keys = {message_.routing_key()};
     const RoutingResult routed =
         context_.platform.router->Route(*topology, *vhost, *exchange,
@@ -125,7 +130,8 @@ class Wills::Sending final : private QueuePublisher {
                                          .keys = keys,
                                          .properties = properties,
                                          .body = base::BytesChain(message_.body()),
-                                         .message = *described});
+                                         .message = *described,
+                                         .only_queues = HasWaited() ? &waiting_.queues : nullptr});
     if (routed.IsTooExpensive()) return Refuse("routing it takes too many steps");
     for (const RoutedMessage& copy : routed.copies) {
       for (const QueuePointer* const queue : copy.queues) {
@@ -156,7 +162,7 @@ class Wills::Sending final : private QueuePublisher {
     using queue::Refusal;
     Copy& copy = copies_[ticket.value() / 2];
     // The stamp of a will that has waited can be too old for the queue to check.
-    const bool is_stamp_refused = is_finished_ && reason != Refusal::kNone &&
+    const bool is_stamp_refused = (is_finished_ || HasWaited()) && reason != Refusal::kNone &&
                                   reason != Refusal::kLength && reason != Refusal::kRemoved;
     if (is_stamp_refused) copy.message.producer = {};
     // An exclusive queue ends with its client, and a full queue counts its own refusals.
@@ -170,9 +176,7 @@ class Wills::Sending final : private QueuePublisher {
         Report(absl::StrCat("queue '", handle.queue()->name, "' is unavailable"));
       }
     }
-    if (--unanswered_ > 0) return;
-    if (!is_finished_) return Finish();
-    if (failed_.empty()) End();
+    if (--unanswered_ == 0 && (!is_finished_ || failed_.size() != waiting_.queues.size())) Finish();
   }
 
   void Report(const std::string& why) const {
@@ -188,12 +192,19 @@ class Wills::Sending final : private QueuePublisher {
     Report(why);
     Finish();
   }
-  // Failed copies wait without the row, because each node would route that again.
   void Finish() {
     is_finished_ = true;
     waiters_.clear();
-    context_.table.Write(Table::Change().Erase(row_.key()), lifetime_.Guard([this](const auto&) {
-      is_erased_ = true;
+    waiting_.node = context_.platform.node;
+    waiting_.queues.clear();
+    for (const Copy& copy : failed_) waiting_.queues.push_back(copy.to->queue()->name);
+    const std::string key = RowKey(kWaitingWillRow, row_.key().substr(1));
+    Table::Change change;
+    change.Erase(row_.key());
+    failed_.empty() ? change.Erase(key) : change.Put(key, waiting_.Encode());
+    is_writing_ = true;
+    context_.table.Write(change, lifetime_.Guard([this](const auto&) {
+      is_writing_ = false;
       if (failed_.empty()) End();
     }));
   }
@@ -212,6 +223,7 @@ class Wills::Sending final : private QueuePublisher {
   Wills& owner_;
   const VhostContext& context_;
   const Table::Row row_;
+  WaitingWill waiting_;
   const DueWill due_;
   const std::string client_id_;
   const base::MonotonicTime begun_;
@@ -227,7 +239,7 @@ class Wills::Sending final : private QueuePublisher {
   QuotaCharge memory_ = ChargeMemory(context_.quota);
   bool has_client_ = false;  // It has returned.
   bool is_finished_ = false;
-  bool is_erased_ = false;                      // Or that has failed.
+  bool is_writing_ = false;
   std::vector<std::shared_ptr<void>> waiters_;  // Each continues when no will holds it.
   Lifetime lifetime_;
 };
@@ -267,12 +279,24 @@ void Wills::PublishBeforeClient(std::string_view client_id, base::Callback<void(
   for (Sending* const each : StartAll(client_id)) each->Await(waiter);
 }
 
+void Wills::ResumeWaiting() {
+  const Table::Rows& rows = context_.table.rows();
+  for (auto row = rows.lower_bound(std::string_view(&kWaitingWillRow, 1));
+       row != rows.end() && row->key().starts_with(kWaitingWillRow); ++row) {
+    if (!sending_.contains(RowKey(kWillRow, row->key().substr(1))) &&
+        context_.StandsInFor(WaitingWill::Decode(row->value()).node))
+      Start(*row);
+  }
+}
+
 void Wills::Tick() {
   constexpr uint64_t kTicksUntilOverdue = 3;
   for (const auto& [key, sending] : sending_) sending->Tick();
   if (++ticks_ % kTicksUntilOverdue != 0) return;
   const uint64_t overdue = std::exchange(overdue_version_, context_.table.version());
-  if (!context_.duties.is_in_charge || context_.duties.has_alarm) return;
+  if (context_.duties.has_alarm) return;
+  ResumeWaiting();
+  if (!context_.duties.is_in_charge) return;
   const Table::Rows& rows = context_.table.rows();
   for (auto row = rows.lower_bound(std::string_view(&kWillRow, 1));
        row != rows.end() && row->key().starts_with(kWillRow); ++row) {

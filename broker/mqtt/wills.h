@@ -15,7 +15,8 @@ namespace warren::broker::mqtt {
 
 // The change that ends a will's connection or delay moves the will to a row of its own. The node of
 // that change publishes the will, and then erases the row. If it fails, another node does so.
-// Queues recognise the repetition by the row's version.
+// Queues recognise the repetition by the row's version. If some of them are unavailable, the row is
+// replaced by one that names these, and the node that tries again.
 //
 // Thread safety: its shard only.
 class Wills {
@@ -36,6 +37,7 @@ class Wills {
  private:
   class Sending;
   Sending& Start(const Table::Row& row);
+  void ResumeWaiting();
   std::vector<Sending*> StartAll(std::string_view client_id);
 
   const VhostContext& context_;

@@ -118,6 +118,26 @@ class ThreeNodes(WithCluster):
         self.connect(self.b, "device", **STORED).publish("will", b"end")
         self.assertEqual(reader.receive_until(b"end"), [])
 
+    def test_a_will_that_waits_for_a_queue_survives_its_node(self):
+        self.subscriber(self.b, "will", "offline", **STORED).disconnect()
+        reader = self.subscriber(self.b, "will")
+        client = self.connect(self.a, will={"topic": "will", "payload": b"gone", "qos": 1})
+        self.hold_queue("will")
+        self.c.kill()
+        await_that(lambda: reader.publish("will", b"probe") == 0x83, "the queue is known to be down", 120)
+        client.drop()
+        reader.receive_until(b"gone")
+        self.connect(self.a).disconnect()  # It follows the row of the waiting will.
+        self.a.kill()
+        self.c.start()
+        self.a.start()
+        consumer = self.c.client()
+        consumer.ask("basic.consume", {"queue": "q", "no-ack": True})
+        await_that(lambda: consumer.next().body == b"gone", "the queue gets the will")
+        reader = self.connect(self.b, "offline", **STORED)
+        reader.publish("will", b"end")
+        self.assertEqual(payloads(reader.receive_until(b"end")).count(b"gone"), 1)
+
     def test_a_client_gets_an_answer_without_a_majority(self):
         self.connect(self.a)
         self.nodes.await_votes()
