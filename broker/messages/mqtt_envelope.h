@@ -29,7 +29,7 @@ struct Envelope {
   bool retains = false;
   uint64_t publisher = 0;  // A hash of the client id, for the option No Local.
   std::optional<uint32_t> expiry_seconds = {};
-  uint64_t arrived_ms = 0;  // Since 1970. Only with an expiry.
+  uint64_t arrived_ms = 0;  // By the log clock. Only with an expiry.
   std::string_view topic = {};
   std::string_view properties = {};  // As in PUBLISH, without the expiry and the topic alias.
 };

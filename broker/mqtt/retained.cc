@@ -131,7 +131,7 @@ bool Retained::IsExpired(const Table::Row& row) const {
   const base::Bytes content = row.value();
   const std::optional<Envelope> envelope = EnvelopeIn(content);
   return !envelope ||
-         (envelope->expiry_seconds && envelope->SecondsLeft(context_.platform.wall_now()) == 0U);
+         (envelope->expiry_seconds && envelope->SecondsLeft(context_.platform.log_now()) == 0U);
 }
 
 void Retained::OnChanged(const Table::Row* before, const Table::Row* after) {

@@ -57,7 +57,7 @@ class Wills::Sending final : private QueuePublisher {
       const bool has_room = context_.quota == nullptr || context_.quota->HasSpareMemory();
       return has_client_ || !has_room ? Refuse(why) : End();
     }
-    envelope->arrived_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.wall_now()));
+    envelope->arrived_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.log_now()));
     const std::string encoded = envelope->Encode();
     MessageHead head = message->head();
     head.envelope = encoded;

@@ -80,6 +80,7 @@ absl::Status ListRetainedMessages(const Context& context, const std::string& vho
     return absl::InvalidArgumentError(
         absl::StrCat("the filter '", filter, "' has a misplaced wildcard"));
   WARREN_ASSIGN_OR_RETURN(const bool has_state, CatchUpWithMqtt(context, vhost));
+  const absl::Duration correction = context.broker.ClockCorrection();
   for (std::optional scan = mqtt::Scan{.filter = filter}; has_state && scan;) {
     WARREN_ASSIGN_OR_RETURN(mqtt::Page page,
                             AskMqttStore<mqtt::Page>(context, &mqtt::Store::Read, vhost, *scan));
@@ -91,7 +92,7 @@ absl::Status ListRetainedMessages(const Context& context, const std::string& vho
       row.set_qos(envelope.qos);
       row.set_payload_bytes(message.body().size());
       row.set_payload(std::string(message.body().view().substr(0, kShownPayloadBytes)));
-      if (const auto left = envelope.SecondsLeft(context.clock.WallNow()))
+      if (const auto left = envelope.SecondsLeft(context.clock.WallNow() - correction))
         row.set_seconds_left(*left);
       if (!visit(row)) return absl::OkStatus();
     }

@@ -108,7 +108,7 @@ std::string PropertiesFromAmqp(const amqp::Properties& from, std::string_view ex
 }  // namespace
 
 Published Published::From(const Publish& packet, base::Bytes payload, uint64_t publisher,
-                          absl::Time now) {
+                          const ClientPlatform& clocks) {
   Envelope envelope{
       .qos = packet.qos, .retains = packet.retains, .publisher = publisher, .topic = packet.topic};
   amqp::Properties properties;
@@ -132,8 +132,8 @@ Published Published::From(const Publish& packet, base::Bytes payload, uint64_t p
   });
   properties.headers = headers.ToTable();
   if (envelope.expiry_seconds) {
-    envelope.arrived_ms = static_cast<uint64_t>(absl::ToUnixMillis(now));
-    properties.timestamp = envelope.arrived_ms / 1000;
+    envelope.arrived_ms = static_cast<uint64_t>(absl::ToUnixMillis(clocks.log_now()));
+    properties.timestamp = static_cast<uint64_t>(absl::ToUnixSeconds(clocks.wall_now()));
     properties.expiration =
         absl::StrCat(std::min<uint64_t>(*envelope.expiry_seconds, kExpirySecondsMax) * 1000);
   }

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "broker/messages/message.h"
 #include "broker/messages/mqtt_topic.h"
+#include "broker/ports/platform.h"
 #include "protocols/mqtt/packet.h"
 
 namespace warren::broker::mqtt {
@@ -19,7 +20,7 @@ namespace warren::broker::mqtt {
 struct Published {
   // `publisher` is for Envelope::publisher. Requires: `payload` is that of the packet.
   static Published From(const Publish& packet, base::Bytes payload, uint64_t publisher,
-                        absl::Time now);
+                        const ClientPlatform& clocks);
   base::Bytes Encode(std::string_view exchange) const;
   size_t size() const { return key.size() + properties.size() + envelope.size() + payload.size(); }
 
@@ -38,7 +39,7 @@ struct Received {
   bool retains = false;
   std::optional<uint64_t> publisher = {};  // Only for a message of MQTT.
 };
-// Returns the encoded properties for a subscriber of version 5.
+// Returns the encoded properties for a subscriber of version 5. `now` is by the log clock.
 std::string PropertiesFor(const Message& message, std::string_view exchange, absl::Time now);
 
 }  // namespace warren::broker::mqtt

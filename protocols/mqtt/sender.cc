@@ -257,7 +257,7 @@ bool Sender::Write(const Outgoing& outgoing, const Message& message, const std::
   std::string properties;
   if (terms.version == Version::k5) {
     properties =
-        PropertiesFor(message, connection.mqtt_config().exchange, connection.platform().wall_now());
+        PropertiesFor(message, connection.mqtt_config().exchange, connection.platform().log_now());
     for (const uint32_t each : selection.ids)
       PutNumber(PropertyId::kSubscriptionId, each, &properties);
   }

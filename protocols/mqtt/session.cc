@@ -55,7 +55,7 @@ void MqttSession::Open(const std::optional<Publish>& will) {
   std::optional<Will> stored;
   if (will) {
     const Published message = Published::From(*will, base::Bytes::Copy(will->payload),
-                                              publisher_hash_, connection_.platform().wall_now());
+                                              publisher_hash_, connection_.platform());
     const Principal& user = *connection_.principal();
     will_key_ = message.key;
     stored = Will{.message = message.Encode(connection_.mqtt_config().exchange),
@@ -303,9 +303,8 @@ void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
   }
   if (packet.payload.size() > connection_.config().message_bytes_max)
     return refuse({Reason::kTooLarge, "the message is larger than max_message_size"});
-  Published message = Published::From(
-      packet, body.Slice(body.size() - packet.payload.size()), publisher_hash_,
-      packet.properties.bytes.empty() ? absl::Time() : connection_.platform().wall_now());
+  Published message = Published::From(packet, body.Slice(body.size() - packet.payload.size()),
+                                      publisher_hash_, connection_.platform());
   const Receiver::Flags flags{.id = packet.id,
                               .qos = packet.qos,
                               .retains = packet.retains,

@@ -2,12 +2,13 @@
 
 import itertools
 import json
+import pathlib
 import shutil
 import socket
 import struct
 import tempfile
 
-from tests.harness import mqtt
+from tests.harness import mqtt, programs
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.mqtt.nodes import STATE, STORED, MqttTest, payloads, queues, with_mqtt
@@ -299,6 +300,21 @@ class OneNode(MqttTest):
         self.assertEqual([client.publish(topic, b"x", retain=True) for topic in "abca"], [0x10, 0x10, 0x97, 0x10])
         client.publish("a", b"x", retain=True, expiry=1)
         await_that(lambda: client.publish("c", b"x", retain=True) == 0x10, "the expired message makes room")
+
+    def test_a_step_of_the_wall_clock_expires_no_retained_message(self):
+        with_mqtt(node := Node())
+        clock = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "clock"
+        clock.write_bytes(struct.pack("=q", 0))
+        node.command[:0] = ["env", f"LD_PRELOAD={programs.path('warren-wall-clock.so')}", "ASAN_OPTIONS=verify_asan_link_order=0",
+                            f"CHAOS_WALL_CLOCK={clock}"]
+        self.connect(self.enterContext(node)).publish("t", b"kept", retain=True, expiry=3600)
+        with clock.open("r+b") as file:
+            file.write(struct.pack("=q", 7200))
+        node.await_log("node.clock_stepped")
+        reader = self.subscriber(node, "t")
+        reader.publish("t", b"end")
+        self.assertEqual(payloads(reader.receive_until(b"end")), [b"kept"])
+        self.assertGreater(node.rows("list_retained_messages", "seconds_left")[0]["seconds_left"], 3000)
 
     def test_a_subscriber_connects_during_an_alarm(self):
         node = self.start()
