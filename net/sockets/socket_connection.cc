@@ -32,6 +32,7 @@ constexpr size_t kWriteBytesMax = 1024 * 1024;
 
 // The time for the peer to close its side after the connection's end.
 constexpr absl::Duration kEndTimeout = absl::Seconds(3);
+// For each step of the work on the last input of a peer that has gone.
 constexpr absl::Duration kFinishTimeout = absl::Seconds(10);
 
 // Returns the capacity for a tail of this size. It ends with the frame if possible, because the
@@ -280,13 +281,17 @@ bool SocketConnection::BeginFinishing() {
 // The socket has no events now. Read() finds the end of the input.
 void SocketConnection::Finish() {
   if (conversation_->WantsToRead()) {
+    timer_.Set(deadline_ = shard_->loop_->Now() + kFinishTimeout);
     WantsAttention();
     ready_.empty() ? Read() : Feed(std::exchange(ready_, {}));
     if (stage_ != Stage::kFinishing) return;
   }
   conversation_->Flush();
   conversation_->TakeOutput(&out_, SIZE_MAX);
-  if (!out_.empty()) conversation_->OnWritten(std::exchange(out_, {}).size(), 0);
+  if (!out_.empty()) {
+    timer_.Set(deadline_ = shard_->loop_->Now() + kFinishTimeout);
+    conversation_->OnWritten(std::exchange(out_, {}).size(), 0);
+  }
   if (conversation_->IsOver() || conversation_->IsBlocked() || conversation_->IsAborted())
     Break("the peer has closed the connection");
 }

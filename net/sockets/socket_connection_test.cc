@@ -184,6 +184,28 @@ TEST(SocketConnectionTest, ResetIsDetectedWithUnreadInput) {
   EXPECT_THAT(server.AwaitClosed(1), ElementsAre("the peer has closed the connection"));
 }
 
+TEST(SocketConnectionTest, EachStepOfTheLastInputHasItsOwnTime) {
+  TestServer server({}, std::nullopt);
+  EchoWorld& world = server.world();
+  server.thread(0).Do([&] { world.finishes = true; });
+  TestClient client(server.port());
+  ASSERT_TRUE(client.Send("hush\nhush\nhush\nhush\n"));
+  EXPECT_EQ(client.Receive(5), "hush\n");
+  client.Reset();
+  for (size_t step = 0; step < 3; ++step) {
+    const auto is_waiting = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(world.mutex) {
+      return world.peers_gone > 0 && world.hushed > step;
+    };
+    world.mutex.LockWhen(absl::Condition(&is_waiting));
+    world.mutex.Unlock();
+    server.thread(0).Do([&] { server.SkipSeconds(4); });
+    for (int turn = 0; turn < 2; ++turn) server.thread(0).Do([] {});
+    const absl::MutexLock lock(&world.mutex);
+    ASSERT_TRUE(world.closed.empty());
+    server.thread(0).Post(world.wake.at(step));
+  }
+}
+
 TEST(SocketConnectionTest, BlockedConversationEndsWithItsPeer) {
   TestServer server({}, std::nullopt);
   {

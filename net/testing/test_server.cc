@@ -61,6 +61,11 @@ class Echo final : public Conversation {
   std::optional<base::MonotonicTime> NextDeadline() const override { return deadline_; }
   void OnDeadline(base::MonotonicTime) override {}
   void OnWritten(size_t, size_t) override {}
+  bool OnPeerGone() override {
+    const absl::MutexLock lock(&world_->mutex);
+    ++world_->peers_gone;
+    return world_->finishes;
+  }
   void OnClosed(const std::string& reason) override {
     const absl::MutexLock lock(&world_->mutex);
     world_->closed.push_back(reason);

@@ -1,6 +1,7 @@
 // TestServer: a server with several loops, whose conversation echoes lines.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -36,6 +37,8 @@ struct EchoWorld {
   std::vector<std::function<void()>> wake ABSL_GUARDED_BY(mutex);
   bool opens_at_once = true;
   bool accepts = true;
+  bool finishes = false;  // The result of OnPeerGone().
+  size_t peers_gone ABSL_GUARDED_BY(mutex) = 0;
 };
 
 class TestServer {
@@ -45,6 +48,7 @@ class TestServer {
 
   uint16_t port() const { return listeners_.reports()[0].port; }
   EchoWorld& world() { return world_; }
+  void SkipSeconds(int seconds) { clock_.skipped_seconds += seconds; }
   TlsSlot& tls() { return *tls_; }
   SocketPlan& plan() { return plan_; }  // Change it only on the loop's thread.
   LoopThread& thread(size_t loop) { return *threads_[loop]; }
@@ -57,7 +61,15 @@ class TestServer {
  private:
   class Factory;
 
-  base::SystemClock clock_;
+  struct SkippingClock final : base::Clock {
+    base::MonotonicTime Now() const override {
+      return base::SystemClock().Now() + absl::Seconds(skipped_seconds.load());
+    }
+    absl::Time WallNow() const override { return base::SystemClock().WallNow(); }
+    std::atomic<int> skipped_seconds = 0;
+  };
+
+  SkippingClock clock_;
   EchoWorld world_;
   std::unique_ptr<TlsSlot> tls_;
   HalfOpenLimiter half_open_;
