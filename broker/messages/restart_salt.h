@@ -10,6 +10,8 @@ namespace warren::broker {
 inline constexpr char kRestartSaltParameter[] = "internal_restart_salt";
 // The same for the packet ids that MQTT clients may have from after the copy.
 inline constexpr char kRestoreSaltParameter[] = "internal_restore_salt";
+// Changes when all nodes have been down. They cannot tell that from a restore of recent snapshots.
+inline constexpr char kStartSaltParameter[] = "internal_start_salt";
 inline constexpr size_t kRestartSaltBytesMax = 16;
 
 }  // namespace warren::broker

@@ -17,6 +17,8 @@ namespace {
 constexpr uint8_t kEndingFlag = 1;
 constexpr uint8_t kDoubtFlag = 2;
 constexpr uint8_t kHistoryFlag = 4;
+constexpr uint8_t kSlightDoubtFlag = 8;
+constexpr uint8_t kStartFlag = 16;
 
 void PutWill(const Will& will, std::string* out) {
   base::PutFixed32(out, will.delay_seconds);
@@ -56,9 +58,11 @@ std::string SessionRecord::Encode() const {
        {owner.node.value(), owner.incarnation.value(), owner.connection, left_ms})
     base::PutVarint64(&out, each);
   base::PutFixed32(&out, expiry_seconds);
-  base::PutFixed8(&out, (is_ending ? kEndingFlag : 0) | (is_in_doubt ? kDoubtFlag : 0) |
-                            (history != 0 ? kHistoryFlag : 0));
+  base::PutFixed8(&out, (is_ending ? kEndingFlag : 0) | (doubt == Doubt::kStrong ? kDoubtFlag : 0) |
+                            (doubt == Doubt::kSlight ? kSlightDoubtFlag : 0) |
+                            (start != 0 ? kStartFlag : 0) | (history != 0 ? kHistoryFlag : 0));
   if (history != 0) base::PutFixed64(&out, history);
+  if (start != 0) base::PutFixed64(&out, start);
   base::PutLengthPrefixed(&out, user);
   if (will) PutWill(*will, &out);
   return out;
@@ -74,8 +78,10 @@ SessionRecord SessionRecord::Decode(const base::Bytes& bytes) {
   record.expiry_seconds = reader.Fixed32().value_or(0);
   const uint8_t flags = reader.Fixed8().value_or(0);
   record.is_ending = (flags & kEndingFlag) != 0;
-  record.is_in_doubt = (flags & kDoubtFlag) != 0;
+  if ((flags & kSlightDoubtFlag) != 0) record.doubt = Doubt::kSlight;
+  if ((flags & kDoubtFlag) != 0) record.doubt = Doubt::kStrong;
   if ((flags & kHistoryFlag) != 0) record.history = reader.Fixed64().value_or(0);
+  if ((flags & kStartFlag) != 0) record.start = reader.Fixed64().value_or(0);
   record.user = reader.LengthPrefixed().value_or("");
   if (reader.remaining() > 0) record.will = ReadWill(bytes, &reader);
   return reader.ok() ? record : SessionRecord{.expiry_seconds = kNeverExpires};

@@ -38,14 +38,21 @@ struct Will {
   std::string user = {};
 };
 
+// Whether changes of a session were lost, so that its client knows packet ids that it does not.
+enum class Doubt : uint8_t {
+  kNone,
+  kSlight,  // All nodes have restarted. The remedy must do no harm if nothing was lost.
+  kStrong,
+};
+
 struct SessionRecord {
   static constexpr uint32_t kNeverExpires = UINT32_MAX;
 
   // Identifies the stream to which it was written. Differs after a promotion or a restore.
   uint64_t origin = 0;
-  uint64_t history = 0;  // See VhostContext.
-  // Changes of the session may have been lost, so its client may know packet ids that it does not.
-  bool is_in_doubt = false;
+  uint64_t history = 0;  // See VhostContext, also for the next.
+  uint64_t start = 0;
+  Doubt doubt = Doubt::kNone;
   cluster::ExclusiveOwner owner = {};  // Has no node while the client is offline.
   std::string user = {};
   uint32_t expiry_seconds = 0;

@@ -51,7 +51,7 @@ struct Claimed {
     kEnded,  // The owner must delete the queues of the earlier session.
   };
   Past past = Past::kNone;
-  bool is_in_doubt = false;  // See SessionRecord.
+  Doubt doubt = Doubt::kNone;
   std::vector<Part> parts = {};
 };
 

@@ -84,7 +84,7 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   Table::Change change;
   change.Require(key, row == nullptr ? 0 : row->version());
   Claimed::Past past = claim.is_clean ? Claimed::Past::kEnded : Claimed::Past::kNone;
-  bool is_in_doubt = false;
+  Doubt doubt = Doubt::kNone;
   if (row != nullptr) {
     SessionRecord old = SessionRecord::Decode(row->value());
     DropCancelledWill(claim.client_id, &old, &change);
@@ -93,7 +93,7 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
     const bool is_foreign = old.user != claim.user && !HasSubscriptions(context_, claim.client_id);
     const bool ends = claim.is_clean || is_foreign || offline_for >= ExpiryOf(old);
     past = ends ? Claimed::Past::kEnded : Claimed::Past::kResumed;
-    is_in_doubt = !ends && context_.IsInDoubt(old);
+    if (!ends) doubt = context_.DoubtAbout(old);
     if (ends) change.EraseAll(RowPrefix(kPartRow, claim.client_id));
     const bool cancels_will = !ends && old.user == claim.user && offline_for < DelayOfWill(old);
     if (old.will && old.origin == context_.origin && !cancels_will)
@@ -102,15 +102,16 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   const SessionRecord record{
       .origin = context_.origin,
       .history = context_.History(),
-      .is_in_doubt = is_in_doubt,
+      .start = context_.Start(),
+      .doubt = doubt,
       .owner = {context_.platform.node, context_.platform.incarnation, connection},
       .user = claim.user,
       .expiry_seconds = claim.expiry_seconds,
       .will = claim.will};
   change.Put(key, record.Encode());
-  context_.table.Write(change, [this, connection, past, is_in_doubt, done = std::move(done)](
+  context_.table.Write(change, [this, connection, past, doubt, done = std::move(done)](
                                    const absl::StatusOr<uint64_t>& written) mutable {
-    if (written.ok()) return OnTaken(connection, *written, {past, is_in_doubt}, std::move(done));
+    if (written.ok()) return OnTaken(connection, *written, {past, doubt}, std::move(done));
     if (absl::IsAborted(written.status()) && !locals_.at(connection).farewell)
       return TryToTake(connection, std::move(done));
     locals_.erase(connection);
@@ -336,14 +337,14 @@ void Sessions::Tick() {
 
 // The other site would not know of this site's history after a switchover.
 void Sessions::StoreDoubts() {
-  const uint64_t history = context_.History();
+  const uint64_t history = context_.History() ^ context_.Start();
   if (history == stored_history_) return;
   bool are_all_stored = true;
   const Table::Rows& rows = context_.table.rows();
   for (auto row = rows.lower_bound(std::string_view(&kSessionRow, 1));
        row != rows.end() && row->key().starts_with(kSessionRow); ++row) {
     const SessionRecord record = SessionRecord::Decode(row->value());
-    if (PlaceOf(record) || record.is_in_doubt || record.history == history) continue;
+    if (PlaceOf(record) || record.doubt == context_.DoubtAbout(record)) continue;
     are_all_stored = false;
     if (reviewed_.size() >= kReviewsMax) break;
     Review(std::string(row->key().substr(1)));
@@ -365,9 +366,10 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   if (record.origin != context_.origin) record.will.reset();
   if (PlaceOf(record))
     record.left_ms = static_cast<uint64_t>(absl::ToUnixMillis(context_.platform.log_now()));
-  record.is_in_doubt = context_.IsInDoubt(record);
+  record.doubt = context_.DoubtAbout(record);
   record.origin = context_.origin;
   record.history = context_.History();
+  record.start = context_.Start();
   record.owner = {};
   const absl::Duration offline_for = OfflineFor(client_id);
   Table::Change change;

@@ -31,19 +31,22 @@ struct VhostContext {
     return StampOfPosition(absl::StrCat("mqtt-", absl::Hex(series)), version, ProducerOwner());
   }
 
-  // Changes when the stream may have lost its latest records.
-  uint64_t History() const {
+  // Changes when the stream has probably lost its latest records.
+  uint64_t History() const { return HashOf({kHistoryParameter, kRestoreSaltParameter}); }
+  uint64_t Start() const { return HashOf({kStartSaltParameter}); }
+  Doubt DoubtAbout(const SessionRecord& record) const {
+    if (record.origin != origin) return follows_switchover ? record.doubt : Doubt::kStrong;
+    if (record.history != History()) return Doubt::kStrong;
+    return record.start == Start() ? record.doubt : std::max(record.doubt, Doubt::kSlight);
+  }
+  uint64_t HashOf(std::initializer_list<const char*> parameters) const {
     const std::shared_ptr<const Topology> topology = platform.topology();
     uint64_t hash = 0;
-    for (const char* const name : {kHistoryParameter, kRestoreSaltParameter}) {
+    for (const char* const name : parameters) {
       if (const auto* const found = topology->FindGlobalParameter(name))
         hash = StableHash(found->value_json, hash);
     }
     return hash;
-  }
-  bool IsInDoubt(const SessionRecord& record) const {
-    return record.is_in_doubt ||
-           (record.origin == origin ? record.history != History() : !follows_switchover);
   }
 
   // Returns whether this node must do what `node` has left undone. That includes an earlier process

@@ -64,6 +64,8 @@ struct NodeReport {
   bool is_superseded = false;
   // The members that its cluster has removed. May lack some; empty until the node has started.
   std::vector<raft::NodeId> former{};
+  // The cluster has noted its latest start from the data directories alone.
+  bool has_noted_start = false;
 };
 
 }  // namespace warren::cluster

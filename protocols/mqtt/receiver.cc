@@ -83,8 +83,10 @@ bool Receiver::BeginOnce(Incoming* incoming) {
       session_.connection().Fail(Error{Reason::kProtocolError, "the packet identifier is in use"});
     return false;
   }
-  // The session may have lost the PUBREL of an equal message.
-  if (!is_new && known.hash == hash && (incoming->flags.is_repeated || !session_.is_in_doubt())) {
+  // The session may have lost the PUBREL of an equal message. But some clients do not mark their
+  // repetitions.
+  if (!is_new && known.hash == hash &&
+      (incoming->flags.is_repeated || session_.doubt() != Doubt::kStrong)) {
     if (known.state == State::kPublished) incoming->result = Error{Reason::kSuccess};
     if (known.state == State::kInterrupted) incoming->stamp = known.stamp;
     known.state = State::kPublishing;

@@ -178,7 +178,7 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
     if (id == 0) id = NextFreeId();
   }
   // The client would drop the message if it still has this id from a lost exchange.
-  if (qos == 2 && !was_begun && session_.is_in_doubt())
+  if (qos == 2 && !was_begun && session_.doubt() != Doubt::kNone)
     session_.connection().SendAcknowledgement(Type::kPubrel, id);
   if (!Write(chosen, *message, received.topic, id)) return true;
   if (qos == 0) {

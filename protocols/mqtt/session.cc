@@ -153,7 +153,7 @@ void MqttSession::OnTaken(Claimed claimed) {
         claimed.past == Claimed::Past::kResumed ||
         (claimed.past == Claimed::Past::kNone && (is_stored_queue(0) || is_stored_queue(1)));
     if (!resumes) return DeleteOldQueues(0);
-    is_in_doubt_ = claimed.is_in_doubt;
+    doubt_ = claimed.doubt;
     Resume(claimed.parts);
   });
 }

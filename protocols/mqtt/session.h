@@ -39,7 +39,7 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   // ---- For its parts
   Connection& connection() const { return connection_; }
   bool is_stored() const { return connection_.terms().expiry_seconds > 0; }
-  bool is_in_doubt() const { return is_in_doubt_; }            // See SessionRecord.
+  Doubt doubt() const { return doubt_; }
   uint64_t publisher_hash() const { return publisher_hash_; }  // See Envelope::publisher.
   const Subscriptions& subscriptions() const { return subscriptions_; }
   RelayReader* relay() const { return relay_.get(); }  // May be null.
@@ -133,10 +133,10 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   std::vector<std::string>
       lost_parts_;  // Of deleted queues and refused shares, until the client knows.
   std::set<std::string> idle_shares_;  // The queues of shares that it has joined, but not resumed.
+  Doubt doubt_ = Doubt::kNone;
   bool has_claimed_ = false;
   bool may_configure_ = false;  // The queues of the session.
   bool is_present_ = false;     // As CONNACK reports it.
-  bool is_in_doubt_ = false;
   bool is_busy_ = false;
   bool is_disconnecting_ = false;
   bool awaits_release_ = false;

@@ -79,6 +79,7 @@ join::v1::Report ToMessage(const cluster::NodeReport& report) {
   message.set_has_queues(report.has_queues);
   message.set_is_split_off(report.is_split_off);
   if (report.recovery) *message.mutable_recovery() = ToMessage(*report.recovery);
+  message.set_has_noted_start(report.has_noted_start);
   message.set_is_superseded(report.is_superseded);
   for (const raft::NodeId node : report.former) message.add_former(node.value());
   return message;
@@ -96,7 +97,8 @@ cluster::NodeReport FromMessage(const join::v1::Report& message) {
       .has_majority = message.has_majority(),
       .has_queues = message.has_queues(),
       .is_split_off = message.is_split_off(),
-      .is_superseded = message.is_superseded()};
+      .is_superseded = message.is_superseded(),
+      .has_noted_start = message.has_noted_start()};
   for (const uint64_t node : message.former()) report.former.emplace_back(node);
   if (!report.cluster.empty()) report.stage = ReportStage::kMember;
   if (message.has_recovery()) report.recovery = FromMessage(message.recovery());

@@ -102,6 +102,16 @@ void SeedWatch::Stop() {
   SetBroker(nullptr);
 }
 
+bool SeedWatch::HasNotedStart() const {
+  const std::lock_guard lock(mutex_);
+  return own_.has_noted_start;
+}
+
+void SeedWatch::OnStartNoted() {
+  const std::lock_guard lock(mutex_);
+  own_.has_noted_start = true;
+}
+
 void SeedWatch::SetMembers(const std::vector<replication::PeerAddress>& members) {
   const std::lock_guard lock(mutex_);
   own_.members = AsReported(members);
@@ -217,6 +227,9 @@ void SeedWatch::AskAboutRecovery(const cluster::SeedCall& call) {
   if (!own->recovery) own.reset();
   calls_.Start([this, call, own = std::move(own), settings = config_.cluster] {
     return [this, address = call.address, report = AskForReport(call, own, settings)] {
+      if (report.ok() && report->has_noted_start && report->cluster == own_.cluster &&
+          !report->is_split_off)
+        own_.has_noted_start = true;
       recovery_.OnAnswer(address, report, platform_.clock->Now());
     };
   });

@@ -38,6 +38,10 @@ class SeedWatch {
   void Serve(std::function<void(const std::string& why)> split);
   void Stop();
 
+  // See NodeReport::has_noted_start. It also becomes true when a member reports it.
+  bool HasNotedStart() const;
+  void OnStartNoted();
+
   void SetMembers(const std::vector<replication::PeerAddress>& members);
   // Returns this node's report. `from` is the report of the asking node, if it has sent one.
   cluster::NodeReport Answer(const std::optional<cluster::NodeReport>& from);

@@ -66,6 +66,7 @@ class RunningServer final : public Server {
   absl::Status EnterCluster(const Formation& formed, broker::BrokerConfig* broker,
                             replication::NodeConfig* node, replication::NodePlatform* platform);
   absl::Status OpenBroker();
+  absl::Status NoteStartOfCluster();
   absl::Status RenewSalt(const char* name, const std::string& why);
   absl::Status Serve();
   void OpenToClients();

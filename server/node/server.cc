@@ -67,6 +67,10 @@ std::string WhyFenced(cluster::ServiceState service_state) {
   }
 }
 
+cluster::PutGlobalParameter NewSalt(const char* name) {
+  return {{.name = name, .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
+}
+
 // See kRestoreSaltParameter.
 bool HasMqttState(const broker::Topology& topology) {
   bool is_found = false;
@@ -196,10 +200,23 @@ absl::Status RunningServer::OpenBroker() {
   return absl::OkStatus();
 }
 
+// See kStartSaltParameter. A node that may serve without a majority leaves it to the next one.
+absl::Status RunningServer::NoteStartOfCluster() {
+  if (seed_watch_ != nullptr && seed_watch_->HasNotedStart()) return absl::OkStatus();
+  const bool has_state = HasMqttState(*broker_->topology());
+  const bool may_wait =
+      seed_watch_ == nullptr || config_.cluster.partition_handling == "pause_minority";
+  if (has_state && may_wait)
+    WARREN_RETURN_IF_ERROR(RenewSalt(broker::kStartSaltParameter, "no other node was running"));
+  if (has_state && !may_wait && !broker_->Submit(NewSalt(broker::kStartSaltParameter)).ok())
+    return absl::OkStatus();
+  if (seed_watch_ != nullptr) seed_watch_->OnStartNoted();
+  return absl::OkStatus();
+}
+
 absl::Status RunningServer::RenewSalt(const char* name, const std::string& why) {
   platform_.log.Info("node.may_be_restored", {{"why", why}});
-  const cluster::PutGlobalParameter put{
-      {.name = name, .value_json = absl::StrCat("\"", absl::Hex(Random64() >> 8), "\"")}};
+  const cluster::PutGlobalParameter put = NewSalt(name);
   while (true) {
     const absl::Status status = broker_->Submit(put);
     if (!absl::IsUnavailable(status)) return status;
@@ -284,6 +301,7 @@ absl::Status RunningServer::Serve() {
     seed_watch_->AwaitFirstResults();
     seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   }
+  WARREN_RETURN_IF_ERROR(NoteStartOfCluster());
   WARREN_RETURN_IF_ERROR(OpenSites());  // Closes the gate of a site that is not active.
   absl::Status accepts;
   client_gate_.IfOpen([&] { accepts = ports_.SetAccepting(true); });

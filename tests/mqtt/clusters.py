@@ -164,6 +164,18 @@ class ThreeNodes(WithCluster):
         await_that(lambda: received[-1] == b"end", lambda: f"the last message arrives: {len(received)} of {len(sent)}")
         self.assertEqual(received, sent)
 
+    def test_packet_ids_are_released_only_after_all_nodes_were_down(self):
+        for name in ("rolling", "together"):
+            self.subscriber(self.a, "t", name, 2, **STORED).disconnect()
+        self.connect(self.a).publish("t", b"once", 2)
+        self.nodes.await_votes()
+        self.b.restart()
+        self.assertEqual(self.connect(self.b, "rolling", **STORED).next().type, "PUBLISH")
+        for node in self.nodes.values():
+            node.kill()
+        self.nodes.start()
+        self.assertEqual(self.connect(self.b, "together", **STORED).next().type, "PUBREL")
+
     def persist(self, client_id, application):
         """Reconnects until the application has finished."""
         for node in itertools.islice(itertools.cycle(self.nodes.values()), 2000):

@@ -398,7 +398,7 @@ class OneNode(MqttTest):
         before_end = itertools.takewhile(lambda each: each.payload != b"end", iter(reader.next, mqtt.Packet("CLOSED")))
         self.assertEqual([(each.type, each.payload) for each in before_end if each.id == held], [("PUBREL", None), ("PUBLISH", b"on")])
 
-    def test_a_restored_directory_releases_the_ids_from_after_its_copy(self):
+    def test_a_recent_snapshot_releases_the_ids_from_after_it(self):
         node, copy = self.start(), self.enterContext(tempfile.TemporaryDirectory()) + "/copy"
         self.subscriber(node, "t", "reader", 2, **STORED).disconnect()
         node.stop()
@@ -407,13 +407,26 @@ class OneNode(MqttTest):
         self.connect(node).publish("t", b"old", 2)
         held = self.connect(node, "reader", **STORED).next().id
         node.kill()
-        shutil.rmtree(node.data)
-        shutil.move(copy, node.data)
+        # Like a snapshot of the volume, this keeps the folder by which the node would notice a copy.
+        for path in [each for each in pathlib.Path(node.data).rglob("*") if not each.is_dir()]:
+            path.unlink()
+        shutil.copytree(copy, node.data, dirs_exist_ok=True)
         node.start()
         self.connect(node).publish("t", b"new", 2)
         reader = self.connect(node, "reader", **STORED)
         self.assertEqual(reader.next()[:2], ("PUBREL", held))
         self.assertEqual(reader.next().payload, b"new")
+
+    def test_a_repetition_after_a_crash_needs_no_mark(self):
+        node = self.start()
+        self.subscriber(node, "t", "reader", **STORED).disconnect()
+        for _ in range(2):
+            writer = self.connect(node, "writer", **STORED)
+            writer.send(writer.encode_publish("t", b"once", 2, packet_id=1))
+            writer.expect("PUBREC")
+            node.restart()
+        self.connect(node).publish("t", b"end")
+        self.assertEqual(payloads(self.connect(node, "reader", **STORED).receive_until(b"end")), [b"once"])
 
     def test_a_retained_message_is_routed_although_its_connection_is_reset(self):
         node = self.start()
