@@ -39,9 +39,9 @@ class Site(Cluster):
         """Returns {} if the first node does not answer."""
         return self[0].ctl("standby", "status") or {}
 
-    async def ctl(self, *words):
+    async def ctl(self, *words, more_seconds=0):
         """Returns the parsed output of a command that must succeed."""
-        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=self.wait_max)
+        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=self.wait_max + more_seconds)
         if done.returncode != 0:
             raise Failed(f"{self[0].name}: warrenctl {' '.join(map(str, words))}: {done.stderr}")
         return json.loads(done.stdout or "{}")
@@ -107,7 +107,8 @@ class Pair:
         await await_that(lambda: all("messages" in copy for copy in self.standby.status().get("set_aside", [{}])),
                          lambda: f"the standby has compared its old copies: {self.standby.status()}",
                          self.standby.wait_max, 0.2)
-        returned = await self.standby.ctl("standby", "return", "--all")
+        copies = len(self.standby.status()["set_aside"])  # It returns one after the other.
+        returned = await self.standby.ctl("standby", "return", "--all", more_seconds=copies)
         return sum(int(copy["messages"]) for copy in returned)
 
     async def rejoin(self):
