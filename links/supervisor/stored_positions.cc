@@ -338,8 +338,14 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   StreamPosition::State state = record->state;
   if (record->epoch != 0 && record->epoch < epoch_ && !is_switched) state.period = epoch_;
   StreamPosition position(state);
-  if (record->history != history_ || record->link_id != link_id_ || record->epoch != epoch_)
+  // Without a message of its own, a rewound link would begin again where its definition says.
+  const bool may_trust_source = is_switched && !state.known && !spec.is_node_local;
+  if (may_trust_source && record->link_id == link_id_) {
+    position.OnRestart();
+  } else if (record->history != history_ || record->link_id != link_id_ ||
+             record->epoch != epoch_) {
     position.OnRewound();
+  }
   // A stream of this cluster would have been restored too.
   if (record->precedes_process && !UriOf(spec.source).host.empty()) position.OnRestart();
   const Record now = RecordFor(spec.source);

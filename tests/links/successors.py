@@ -221,6 +221,31 @@ class RestoredDirectoryTest(ShovelTest):
                                                            dest_protocol="amqp091")
 
 
+class DefinedAgainTest(ShovelTest):
+    def define_again(self, home):
+        """The shovel continues at the source's position, and gets no message."""
+        self.home, self.far = home, one_node(self.enterContext, "far")
+        self.queue(self.far.default_client, "in", queue_type="stream")
+        self.publish(self.far, "in", [b"moved", LAST])
+        for is_first in (True, False):
+            self.queue(home.client(), "out")
+            self.shovel(self.far.uri, "amqp://", src_consumer_args={"x-stream-offset": "first"})
+            self.await_status(state="running")
+            if is_first:
+                self.assertEqual(self.bodies(home, "out"), [b"moved"])
+                await_that(lambda: re.search(r"warren-link-\w+\s+2\b", self.far.ctl("list_stream_tracking", "in")), "the source has the position")
+                home.ctl("clear_parameter", "shovel", "s")
+                home.ctl("delete_queue", "out")  # It would recognise duplicates.
+
+    def test_a_switchover_repeats_nothing(self):
+        sites = self.enterContext(Sites(1, 1))
+        self.define_again(sites.east.node)
+        sites.await_copy()
+        sites.switchover()
+        self.publish(self.far, "in", [LAST])
+        self.assertEqual(self.bodies(sites.west.node, "out"), [])
+
+
 class StreamWithoutOffsetTest(ShovelTest):
     def test_a_deleted_stream_is_declared_as_a_stream(self):
         self.home = one_node(self.enterContext, "one")
