@@ -406,6 +406,10 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
     ReportGap(first, *offset - first,
               "retention has removed them; some may not have been messages");
   }
+  if (KeepsStreamPositions() && position.BeginsLater(*offset)) {
+    run_->log().Warning("link.begins_later",
+                        {{"queue", options_.consumer.queue}, {"offset", *offset}});
+  }
   position.OnDelivered(message.tag.value(), delivered, run_->WallNow());
   if (finding != Finding::kSettled) return true;
   position.OnSettled(message.tag.value());

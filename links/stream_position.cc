@@ -88,6 +88,11 @@ StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
   return known->is_settled ? Finding::kSettled : Finding::kNew;
 }
 
+bool StreamPosition::BeginsLater(int64_t offset) const {
+  if (state_.known || state_.forgotten) return false;
+  return offset > (start_ == amqp::Value("first") ? 0 : start_.AsInteger().value_or(offset));
+}
+
 void StreamPosition::OnDelivered(uint64_t tag, const Message& delivered, absl::Time now) {
   unsettled_.emplace_hint(unsettled_.end(), tag, delivered);
   has_delivery_ = true;

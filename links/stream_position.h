@@ -72,6 +72,8 @@ class StreamPosition {
   };
   // Call before OnDelivered() if the consumer has asked for the known message.
   Finding Check(const Message& delivered) const;
+  // Returns whether this is the link's first message, and follows where its definition begins.
+  bool BeginsLater(int64_t offset) const;
   // Tags increase within an attempt.
   void OnDelivered(uint64_t tag, const Message& delivered, absl::Time now);
   void OnSettled(uint64_t tag) { unsettled_.erase(tag); }

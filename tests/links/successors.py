@@ -237,6 +237,12 @@ class DefinedAgainTest(ShovelTest):
                 home.ctl("clear_parameter", "shovel", "s")
                 home.ctl("delete_queue", "out")  # It would recognise duplicates.
 
+    def test_the_log_tells_where_it_continues(self):
+        self.define_again(one_node(self.enterContext, "near"))
+        self.assertNotIn("link.begins_later", self.home.log())
+        self.publish(self.far, "in", [LAST])
+        self.home.await_log("link.begins_later")
+
     def test_a_switchover_repeats_nothing(self):
         sites = self.enterContext(Sites(1, 1))
         self.define_again(sites.east.node)
