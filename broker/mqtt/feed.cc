@@ -7,11 +7,24 @@
 
 namespace warren::broker::mqtt {
 
-size_t Feed::Add(const FedMessage& message) {
-  const uint64_t bytes = kBytesPerMessage + message.content.size();
-  entries_.PushBack({message, added_bytes_});
+FedPointer KeepForFeeds(FedMessage message, uint64_t* kept_bytes) {
+  struct Kept : FedMessage {
+    Kept(FedMessage from, uint64_t* bytes) : FedMessage(std::move(from)), sum(*bytes) {
+      sum += content.size();
+    }
+    ~Kept() { sum -= content.size(); }
+    Kept(const Kept&) = delete;
+    Kept& operator=(const Kept&) = delete;
+    uint64_t& sum;
+  };
+  return std::make_shared<Kept>(std::move(message), kept_bytes);
+}
+
+size_t Feed::Add(FedPointer message) {
+  const uint64_t bytes = kBytesPerMessage + message->content.size();
+  entries_.PushBack({std::move(message), added_bytes_});
   added_bytes_ += bytes;
-  kept_bytes_ += bytes;
+  kept_bytes_ += kBytesPerMessage;
   const size_t woken = at_end_.size();
   for (Cursor* const cursor : at_end_) cursor->reader->Wake(cursor);
   at_end_.clear();
@@ -38,7 +51,7 @@ void Feed::Remove(const Cursor& cursor) {
 }
 
 void Feed::FreeBefore(uint64_t position) {
-  kept_bytes_ -= BytesFrom(first_) - BytesFrom(position);
+  kept_bytes_ -= (position - first_) * kBytesPerMessage;
   entries_.PopFront(position - first_);
   first_ = position;
 }
@@ -74,13 +87,12 @@ uint64_t FeedReader::Leave(Feed* feed) {
   return unread;
 }
 
-uint64_t FeedReader::LeaveAll(std::vector<Feed*>* left) {
+uint64_t FeedReader::LeaveAll() {
   uint64_t unread = 0;
   behind_.clear();
   for (const auto& [feed, cursor] : cursors_) {
     unread += feed->end() - cursor.next;
     feed->Remove(cursor);
-    left->push_back(feed);
   }
   cursors_.clear();
   return unread;
@@ -124,8 +136,8 @@ void FeedReader::ParkFinished() {
 }
 
 bool FeedReader::IsLater(const Cursor* a, const Cursor* b) {
-  return a->feed->entries_[a->next - a->feed->first_].message.number >
-         b->feed->entries_[b->next - b->feed->first_].message.number;
+  return a->feed->entries_[a->next - a->feed->first_].message->number >
+         b->feed->entries_[b->next - b->feed->first_].message->number;
 }
 
 void FeedReader::Wake(Cursor* cursor) {
@@ -134,21 +146,28 @@ void FeedReader::Wake(Cursor* cursor) {
   if (behind_.size() == 1) OnFed();
 }
 
-std::optional<FedMessage> FeedReader::Next() {
+std::vector<Feed*> FeedReader::feeds() const {
+  std::vector<Feed*> all;
+  all.reserve(cursors_.size());
+  for (const auto& [feed, cursor] : cursors_) all.push_back(feed);
+  return all;
+}
+
+FedPointer FeedReader::Next() {
   while (!behind_.empty()) {
     std::ranges::pop_heap(behind_, IsLater);
     Cursor* const cursor = behind_.back();
     Feed& feed = *cursor->feed;
-    FedMessage message = feed.entries_[cursor->next++ - feed.first_].message;
+    FedPointer message = feed.entries_[cursor->next++ - feed.first_].message;
     if (cursor->next < feed.end()) {
       std::ranges::push_heap(behind_, IsLater);
     } else {
       behind_.pop_back();
       feed.Park(cursor);
     }
-    if (std::exchange(last_number_, message.number) != message.number) return message;
+    if (std::exchange(last_number_, message->number) != message->number) return message;
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 }  // namespace warren::broker::mqtt

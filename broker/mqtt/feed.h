@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -19,6 +20,10 @@ struct FedMessage {
   std::optional<base::MonotonicTime> expires = {};
 };
 
+using FedPointer = std::shared_ptr<const FedMessage>;
+// Adds the size of the content to `kept_bytes` for as long as the result exists.
+FedPointer KeepForFeeds(FedMessage message, uint64_t* kept_bytes);
+
 class FeedReader;
 
 // Has each message once, however many read it. Adding one costs nothing for a reader that is
@@ -29,20 +34,20 @@ class Feed {
  public:
   static constexpr uint64_t kBytesPerMessage = 128;  // Beside its content.
 
-  // `kept_bytes` is the sum over all feeds, and must outlive them.
+  // Adds kBytesPerMessage for each message to `kept_bytes`, which must outlive the feed.
   explicit Feed(uint64_t* kept_bytes) : kept_bytes_(*kept_bytes) {}
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
-  bool has_readers() const { return cursors_ > 0; }
-  size_t Add(const FedMessage& message);  // Returns the number of readers that it has woken.
+  size_t readers() const { return cursors_; }
+  size_t Add(FedPointer message);  // Returns the number of readers that it has woken.
   // Frees the messages that all have read. Requires: these are all readers of their feeds.
   static void Trim(std::span<FeedReader* const> readers);
 
  private:
   friend class FeedReader;
   struct Entry {
-    FedMessage message;
+    FedPointer message;
     uint64_t bytes_before = 0;  // Of all earlier messages, also the freed ones.
   };
   struct Cursor {
@@ -78,12 +83,14 @@ class FeedReader {
   // Each Join() needs a Leave(). Returns whether the feed is new for this reader.
   bool Join(Feed* feed);
   uint64_t Leave(Feed* feed);  // These return the number of messages that stay unread.
-  uint64_t LeaveAll(std::vector<Feed*>* left);
+  uint64_t LeaveAll();
   uint64_t Skip(Feed* feed);
   // Skips the oldest messages of the fullest feeds, until at most `bytes_max` remain.
   uint64_t Shed(uint64_t bytes_max);
 
-  std::optional<FedMessage> Next();
+  bool has_unread() const { return !behind_.empty(); }
+  FedPointer Next();  // Returns null if there is none.
+  std::vector<Feed*> feeds() const;
 
  private:
   friend class Feed;

@@ -17,7 +17,7 @@ class CountingReader final : public FeedReader {
  public:
   std::vector<uint64_t> ReadAll() {
     std::vector<uint64_t> numbers;
-    while (const std::optional<FedMessage> message = Next()) numbers.push_back(message->number);
+    while (const FedPointer message = Next()) numbers.push_back(message->number);
     return numbers;
   }
   int wakes = 0;
@@ -29,6 +29,10 @@ class CountingReader final : public FeedReader {
 class FeedTest : public ::testing::Test {
  protected:
   static constexpr uint64_t kBytes = Feed::kBytesPerMessage;
+  FedPointer Message(uint64_t number, size_t bytes = 0) {
+    return KeepForFeeds({number, base::Bytes::Copy(std::string(bytes, 'x'))}, &kept_bytes_);
+  }
+
   uint64_t kept_bytes_ = 0;
   std::array<Feed, 3> feeds_ = {Feed(&kept_bytes_), Feed(&kept_bytes_), Feed(&kept_bytes_)};
   std::array<CountingReader, 3> readers_;
@@ -41,8 +45,8 @@ TEST_F(FeedTest, ASlowReaderLosesTheOldestMessagesOfItsFullestFeed) {
   slow.Join(&feeds_[0]);
   slow.Join(&feeds_[1]);
   fast.Join(&feeds_[1]);
-  feeds_[0].Add({.number = 1});
-  for (uint64_t number = 2; number <= 10; ++number) feeds_[1].Add({.number = number});
+  feeds_[0].Add(Message(1));
+  for (uint64_t number = 2; number <= 10; ++number) feeds_[1].Add(Message(number));
   EXPECT_EQ(fast.ReadAll().size(), 9);
   EXPECT_EQ(slow.Shed(3 * kBytes), 7);
   Feed::Trim(all_);
@@ -52,13 +56,26 @@ TEST_F(FeedTest, ASlowReaderLosesTheOldestMessagesOfItsFullestFeed) {
   EXPECT_EQ(kept_bytes_, 0);
 }
 
+TEST_F(FeedTest, AMessageInSeveralFeedsCountsOnce) {
+  for (size_t i = 0; i < 2; ++i) readers_[i].Join(&feeds_[i]);
+  {
+    const FedPointer message = Message(1, 1000);
+    for (size_t i = 0; i < 2; ++i) feeds_[i].Add(message);
+  }
+  EXPECT_EQ(kept_bytes_, 1000 + 2 * kBytes);
+  readers_[0].ReadAll();
+  EXPECT_EQ(kept_bytes_, 1000 + kBytes);
+  readers_[1].LeaveAll();
+  EXPECT_EQ(kept_bytes_, 0);
+}
+
 TEST_F(FeedTest, EachReaderGetsTheMessagesOfItsFeedsOnceAndInOrder) {
   base::Rng rng(1);
   std::array<std::map<Feed*, std::set<uint64_t>>, 3> unread;
   for (uint64_t number = 1; number < 20'000; ++number) {
     for (Feed& feed : feeds_) {
-      if (!feed.has_readers() || rng.Next() % 2 == 0) continue;
-      feed.Add({.number = number});
+      if (feed.readers() == 0 || rng.Next() % 2 == 0) continue;
+      feed.Add(Message(number));
       for (auto& model : unread) {
         if (model.contains(&feed)) model[&feed].insert(number);
       }
@@ -78,8 +95,7 @@ TEST_F(FeedTest, EachReaderGetsTheMessagesOfItsFeedsOnceAndInOrder) {
       ASSERT_EQ(readers_[who].Leave(feed), unread[who].extract(feed).mapped().size());
     }
   }
-  std::vector<Feed*> left;
-  for (CountingReader& reader : readers_) reader.LeaveAll(&left);
+  for (CountingReader& reader : readers_) reader.LeaveAll();
   EXPECT_EQ(kept_bytes_, 0);
 }
 

@@ -6,9 +6,11 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 #include "base/text/text.h"
 #include "broker/consuming/subscriber.h"
+#include "broker/limits/fan_out.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
 #include "broker/messages/mqtt_envelope.h"
@@ -25,7 +27,32 @@ namespace {
 constexpr uint64_t kShortBacklogBytes = 2 << 20;
 constexpr uint64_t kLeastBacklogBytes = 64 << 10;
 constexpr size_t kCopiedBytesMax = 64 << 10;
-constexpr uint64_t kStepsPerRelayed = 20;  // For each message, feed and woken reader.
+constexpr uint64_t kStepsPerRelayed = 2;  // For each feed of a message, and each woken reader.
+constexpr uint64_t kRelayStepsPerTurn = 4 * kRouteStepsMax;
+constexpr size_t kShapesMax = 32;
+constexpr size_t kKeysPerReaderMax = 64;
+constexpr size_t kRemovalsPerBatch = 32;
+
+// Returns the pattern without its words; empty if it has no wildcard. Of the patterns with one
+// shape, at most one matches a key.
+std::string ShapeOf(std::string_view key) {
+  std::string shape;
+  for (const absl::string_view word : absl::StrSplit(base::Text(key), '.'))
+    shape += word == "*" || word == "#" ? word.front() : 'w';
+  return shape.find_first_not_of('w') == std::string::npos ? "" : shape;
+}
+
+// Returns whether some key matches both patterns. Only their last word can be "#".
+bool PatternsOverlap(std::string_view a, std::string_view b) {
+  using Words = std::vector<absl::string_view>;
+  const Words left = absl::StrSplit(base::Text(a), '.');
+  const Words right = absl::StrSplit(base::Text(b), '.');
+  const auto [x, y] = std::ranges::mismatch(left, right, [](auto one, auto other) {
+    return one != "#" && other != "#" && (one == other || one == "*" || other == "*");
+  });
+  return (x != left.end() && *x == "#") || (y != right.end() && *y == "#") ||
+         (x == left.end() && y == right.end());
+}
 
 // Returns the keys by which the message was routed.
 std::vector<std::string> RoutedKeysOf(const Message& message,
@@ -89,12 +116,27 @@ class Relay final : private Subscriber::Listener {
     readers_.pop_back();
   }
 
+  bool HasRoomFor(std::string_view key) const {
+    const std::string shape = ShapeOf(key);
+    return shape.empty() || shapes_.size() < kShapesMax || shapes_.contains(shape);
+  }
+
+  size_t ShareOfTurn() {
+    constexpr size_t kOfAll = 32'768, kLeast = 8, kMost = 1024;
+    if (readers_in_turn_++ == 0) {
+      platform_.post(
+          lifetime_.Guard([this] { readers_before_ = std::exchange(readers_in_turn_, 0); }));
+    }
+    return std::clamp(kOfAll / std::max(readers_before_, readers_in_turn_), kLeast, kMost);
+  }
+
   Key* Open(const std::string& text) {
     const auto [entry, is_new] = keys_.try_emplace(text, &kept_bytes_);
     Key& key = entry->second;
     if (!is_new) return &key;
     key.text = entry->first;
     key.serial = ++last_serial_;
+    if (const std::string shape = ShapeOf(text); !shape.empty()) ++shapes_[shape];
     if (free_slots_.empty()) {
       free_slots_.push_back(static_cast<uint32_t>(slots_.size()));
       slots_.emplace_back();
@@ -113,10 +155,13 @@ class Relay final : private Subscriber::Listener {
 
   void CloseIfUnused(Key* key, Step done) {
     Charge();
-    if (key->has_readers()) return done(std::nullopt);
+    if (key->readers() > 0) return done(std::nullopt);
     cluster::Binding binding = BindingOf(*key);
     router_.Remove(binding, Destination::Queue(key->slot));
     free_slots_.push_back(key->slot);
+    if (const auto shape = shapes_.find(ShapeOf(key->text));
+        shape != shapes_.end() && --shape->second == 0)
+      shapes_.erase(shape);
     // Otherwise it has no binding, or that ends with the answer to Bind(), or with the queue.
     const bool unbinds = is_started_ && !key->is_binding && !has_ended_ && !readers_.empty();
     keys_.erase(binding.key);
@@ -124,18 +169,15 @@ class Relay final : private Subscriber::Listener {
   }
 
  private:
+  // It has no length limit, which would drop the messages of one user for those of another.
   void Declare() {
-    const uint64_t bytes_max =
-        4 * std::max(settings_.backlog_bytes_max, platform_.config->message_bytes_max);
     cluster::DeclareQueue command;
     command.vhost = vhost_;
     command.name = name_;
     command.durable = false;
     command.exclusive = owner_;
     command.if_exists = cluster::IfExists::kKeep;
-    command.arguments = {{"x-queue-type", "classic"},
-                         {"x-internal-purpose", "mqtt"},
-                         {"x-max-length-bytes", static_cast<int64_t>(bytes_max)}};
+    command.arguments = {{"x-queue-type", "classic"}, {"x-internal-purpose", "mqtt"}};
     command.members = {owner_.node};
     command.home_incarnation = owner_.incarnation;
     platform_.directory->DeclareQueue(
@@ -200,15 +242,36 @@ class Relay final : private Subscriber::Listener {
 
   // A binding that stays makes messages count as routed, and has no other effect.
   void Unbind(cluster::Binding binding, Step done) {
+    if (done == nullptr) {
+      unused_.PushBack(std::move(binding));
+      return RemoveUnused();
+    }
     cluster::RemoveBinding command{binding};
     platform_.directory->Submit(
         std::move(command), lifetime_.Guard([this, binding, done = std::move(done)](
                                                 const DirectoryResult<Changed>& result) mutable {
           done(std::nullopt);
-          const auto refusal = RefusalOf(result);
-          if (!refusal || !refusal->is_outcome_unknown || !platform_.post_after) return;
-          platform_.post_after(absl::Seconds(1),
-                               lifetime_.Guard([this, binding] { Unbind(binding, nullptr); }));
+          if (RefusalOf(result)) Unbind(binding, nullptr);
+        }));
+  }
+
+  // Thousands of clients can leave at once, and other vhosts need the catalog too.
+  void RemoveUnused() {
+    if (unused_.empty() || has_ended_ || std::exchange(is_removing_, true)) return;
+    const size_t count = std::min(unused_.size(), kRemovalsPerBatch);
+    cluster::Batch batch;
+    for (size_t i = 0; i < count; ++i) batch.steps.emplace_back(cluster::RemoveBinding{unused_[i]});
+    auto go_on = lifetime_.Guard([this] {
+      is_removing_ = false;
+      RemoveUnused();
+    });
+    platform_.directory->Submit(
+        std::move(batch),
+        lifetime_.Guard([this, count, go_on](const DirectoryResult<Changed>& result) mutable {
+          if (RefusalOf(result) && platform_.post_after)
+            return platform_.post_after(absl::Seconds(1), go_on);
+          unused_.PopFront(count);
+          go_on();
         }));
   }
 
@@ -217,8 +280,8 @@ class Relay final : private Subscriber::Listener {
   void Distribute() {
     LimitBacklogs();
     uint64_t steps = 0;
-    for (; !arrived_.empty() && steps < kRouteStepsPerTurn; arrived_.PopFront())
-      steps += kStepsPerRelayed + AddToFeeds(arrived_.front());
+    for (; !arrived_.empty() && steps < kRelayStepsPerTurn; arrived_.PopFront())
+      steps += AddToFeeds(arrived_.front());
     Charge();
   }
 
@@ -239,9 +302,19 @@ class Relay final : private Subscriber::Listener {
     // A subscriber that keeps up gets a message even if it has no time to live.
     if (uint32_t ms = 0; absl::SimpleAtoi(base::Text(properties.expiration().value_or("")), &ms))
       fed.expires = platform_.now() + std::max(absl::Milliseconds(ms), absl::Seconds(1));
+    const FedPointer kept = KeepForFeeds(std::move(fed), &kept_bytes_);
     uint64_t work = 0;
-    for (const Destination each : scratch_.destinations.list())
-      work += 1 + slots_[each.slot()]->Add(fed);
+    size_t copies = 0;
+    for (const Destination each : scratch_.destinations.list()) {
+      work += 1 + slots_[each.slot()]->Add(kept);
+      copies += slots_[each.slot()]->readers();
+    }
+    // Its publisher has paid for one queue.
+    if (VhostQuota* const quota = memory_.quota();
+        quota && copies > kCopiesPerMessage && quota->limits_publishers()) {
+      const uint64_t more = CountAsMessages(copies, 0) - 1;
+      quota->Charge(MessageDemand(more, more * content.size()));
+    }
     return scratch_.steps() + kStepsPerRelayed * work;
   }
 
@@ -309,12 +382,17 @@ class Relay final : private Subscriber::Listener {
   RouteScratch scratch_;
   std::vector<std::string_view> views_;
   uint64_t last_serial_ = 0;
+  std::map<std::string, size_t> shapes_;  // The number of keys by ShapeOf().
+  base::Ring<cluster::Binding> unused_;
 
   base::Ring<base::Bytes> arrived_;  // They wait for the next turn.
   uint64_t last_number_ = 0;
   uint64_t kept_bytes_ = 0;
   uint64_t limited_bytes_ = 0;  // The least of kept_bytes_ since the readers were visited.
   QuotaCharge memory_;
+  size_t readers_in_turn_ = 0;
+  size_t readers_before_ = 0;
+  bool is_removing_ = false;
   bool is_started_ = false;
   bool has_ended_ = false;
   bool flushes_later_ = false;
@@ -351,8 +429,8 @@ RelayReader::RelayReader(Relays* relays, const Client* client, std::string_view 
 }
 
 RelayReader::~RelayReader() {
-  std::vector<Feed*> left;
-  RecordLoss(LossReason::kQueueDeleted, "exclusive", LeaveAll(&left));
+  std::vector<Feed*> left = feeds();
+  RecordLoss(LossReason::kQueueDeleted, "exclusive", LeaveAll());
   relay_->Remove(*this);
   // The order of addresses must not reach the catalog.
   std::ranges::sort(left, {}, [](Feed* feed) { return static_cast<Relay::Key*>(feed)->serial; });
@@ -362,6 +440,14 @@ RelayReader::~RelayReader() {
 RelayReader::Step RelayReader::Later(Step done) {
   return OnShard<std::optional<amqp::ReplyError>>(relay_->platform(),
                                                   lifetime_.Guard(std::move(done)));
+}
+
+bool RelayReader::Admits(const std::string& key) const {
+  const std::vector<Feed*> own = feeds();
+  const auto text_of = [](Feed* feed) { return static_cast<Relay::Key*>(feed)->text; };
+  if (std::ranges::count(own, key, text_of) > 0) return true;
+  return own.size() < kKeysPerReaderMax && relay_->HasRoomFor(key) &&
+         std::ranges::none_of(own, [&](Feed* feed) { return PatternsOverlap(key, text_of(feed)); });
 }
 
 void RelayReader::Bind(const std::string& key, Step done) {
@@ -382,14 +468,18 @@ void RelayReader::Unbind(const std::string& key, Step done) {
   relay_->CloseIfUnused(feed, Later(std::move(done)));
 }
 
+size_t RelayReader::BeginTurn() { return has_unread() ? relay_->ShareOfTurn() : 0; }
+
 std::optional<base::Bytes> RelayReader::Read() {
   uint64_t expired = 0;
-  std::optional<FedMessage> next = Next();
+  FedPointer next = Next();
   for (; next && next->expires && *next->expires < relay_->platform().now(); next = Next())
     ++expired;
   RecordLoss(LossReason::kExpired, cluster::kMqttSlowSubscriber, expired);
+  std::optional<base::Bytes> content = next ? std::optional(next->content) : std::nullopt;
+  next.reset();
   relay_->Charge();
-  return next ? std::optional(std::move(next->content)) : std::nullopt;
+  return content;
 }
 
 const QueuePointer& RelayReader::queue() const { return relay_->queue(); }

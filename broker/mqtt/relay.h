@@ -56,11 +56,17 @@ class RelayReader final : private FeedReader {
               const Settings& settings, Listener* listener);
   ~RelayReader() override;
 
+  // Returns false for a key that would make messages expensive for all readers: one that overlaps
+  // another key of this reader, or an unusual pattern. It needs a queue, which slows its
+  // publishers.
+  bool Admits(const std::string& key) const;
   // Unless it is refused, the reader gets the messages that are routed after `done`. Each success
   // needs an Unbind(). Callbacks are called later, and not after the destructor.
   void Bind(const std::string& key, Step done);
   void Unbind(const std::string& key, Step done);  // Drops the unread messages of the key.
 
+  // Returns how many messages it may read in this turn. Many readers must leave time for the relay.
+  size_t BeginTurn();
   std::optional<base::Bytes> Read();
   const QueuePointer& queue() const;  // Requires: a Bind() has succeeded.
 

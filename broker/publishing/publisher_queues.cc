@@ -9,6 +9,7 @@
 
 #include "base/planted_bug.h"
 #include "broker/publishing/publisher.h"
+#include "cluster/catalog/records/mqtt_names.h"
 #include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
@@ -221,7 +222,9 @@ void Publisher::FinishCommit() {
 void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                           replication::PublishOutcome::Kind kind, queue::Refusal reason) {
   handles_.Resolved(handle, last - first + 1);
+  // A relay has subscribers with QoS 0, to whom nothing is promised.
   const bool is_stored = kind == replication::PublishOutcome::Kind::kConfirmed ||
+                         cluster::IsMqttRelay(handle.queue()->name) ||
                          (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of &&
                           !handle.queue()->uses_disk && !cluster::HeldFor(*handle.queue()));
   if (kind == replication::PublishOutcome::Kind::kRefused && sender_.platform->losses != nullptr &&

@@ -112,11 +112,11 @@ bool Sender::TakeRelayed() {
 }
 
 void Sender::SendRelayed() {
-  constexpr int kMessagesPerTurn = 1024;
-  for (int i = 0; i < kMessagesPerTurn; ++i) {
+  if (session_.relay() == nullptr || !TakesMessages()) return;
+  for (size_t left = session_.relay()->BeginTurn(); left > 0; --left) {
     if (is_stopped_ || !TakesMessages() || !TakeRelayed() || !SendFrom(&unacknowledged_)) return;
+    if (left == 1) session_.FlushLater();
   }
-  session_.FlushLater();
 }
 
 // A client that does not read must not collect one backlog after the other.

@@ -95,6 +95,8 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void RefuseFilter(const amqp::ReplyError& error);
   void AnswerRequest();
   void Add(Subscription added, Step done);
+  void AddWithQueue(Subscription added, Step done);
+  QueueAccess::Needs NeedsOf(const Subscription& subscription) const;
   void ConsumeFrom(const Subscription& subscription, Step done);
   void StartConsumer(const QueuePointer& queue, Step done);
   void Bind(Subscription added, Step done);

@@ -114,20 +114,28 @@ void MqttSession::Subscribe(const FilterList::Entry& entry) {
   });
 }
 
-// A member of a shared subscription is stored first, so that the queue is not deleted as unused.
+QueueAccess::Needs MqttSession::NeedsOf(const Subscription& subscription) const {
+  return {.exchange = connection_.mqtt_config().exchange,
+          .bound_keys = {KeyOf(subscription.filter())},
+          .read_queues = {subscription.queue}};
+}
+
+// Once a session has a queue for QoS 0, no further filter goes to the relay.
 void MqttSession::Add(Subscription added, Step done) {
-  QueueAccess::Needs needs{.exchange = connection_.mqtt_config().exchange,
-                           .bound_keys = {KeyOf(added.filter())},
-                           .read_queues = {added.queue}};
-  // A session that has ceased to be stored may still have its queue.
-  if (!is_stored() && !added.is_shared() && added.options.qos == 0 &&
-      subscriber().Find(TagOf(added.queue)) == nullptr) {
-    needs.deleted_queues = {added.queue};
-    return access().Require(std::move(needs), [this, added = std::move(added),
-                                               done = std::move(done)](Refusal refusal) mutable {
-      refusal ? done(std::move(refusal)) : BindRelay(std::move(added), std::move(done));
-    });
-  }
+  if (is_stored() || added.is_shared() || added.options.qos > 0 ||
+      subscriber().Find(TagOf(added.queue)) != nullptr)
+    return AddWithQueue(std::move(added), std::move(done));
+  QueueAccess::Needs needs = NeedsOf(added);
+  needs.deleted_queues = {added.queue};
+  access().Require(std::move(needs), [this, added = std::move(added),
+                                      done = std::move(done)](Refusal refusal) mutable {
+    refusal ? done(std::move(refusal)) : BindRelay(std::move(added), std::move(done));
+  });
+}
+
+// A member of a shared subscription is stored first, so that the queue is not deleted as unused.
+void MqttSession::AddWithQueue(Subscription added, Step done) {
+  QueueAccess::Needs needs = NeedsOf(added);
   const auto subscription = std::make_shared<const Subscription>(std::move(added));
   const bool is_new_member = subscription->is_shared() && request_ != nullptr &&
                              subscriptions_.Find(subscription->name) == nullptr;
@@ -176,6 +184,8 @@ void MqttSession::ConsumeFrom(const Subscription& subscription, Step done) {
                          (is_stored() && config.durable_queue_type == cluster::QueueType::kQuorum);
   queue.arguments.Set("x-queue-type", is_quorum ? "quorum" : "classic");
   if (subscription.is_shared()) queue.arguments.Set(kShareArgument, true);
+  if (queue.exclusive && subscription.options.qos == 0)
+    queue.arguments.Set("x-max-length-bytes", static_cast<int64_t>(config.qos0_bytes_max));
   declarer().DeclareQueue(
       std::move(queue),
       Guard([this, done = std::move(done)](const DirectoryResult<QueueDeclared>& result) mutable {
@@ -220,7 +230,6 @@ void MqttSession::BindRelay(Subscription added, Step done) {
   const Config& config = connection_.mqtt_config();
   cluster::Binding binding = added.ToBinding(config.exchange);
   std::string key = KeyOf(added.filter());
-  added.queue = std::string();
   auto bind = [this, &config, added = std::move(added),
                done = std::move(done)](const DirectoryResult<Changed>& result) mutable {
     if (Refusal refusal = RefusalOf(result)) return done(std::move(refusal));
@@ -232,6 +241,8 @@ void MqttSession::BindRelay(Subscription added, Step done) {
       SetPart(kRelayPart, "", nullptr);
     }
     const std::string binding_key = added.binding_key;
+    if (!relay_->Admits(binding_key)) return AddWithQueue(std::move(added), std::move(done));
+    added.queue = std::string();
     relay_->Bind(binding_key,
                  [this, added = std::move(added), done = std::move(done)](Refusal refusal) mutable {
                    refusal ? done(std::move(refusal)) : Replace(std::move(added), std::move(done));

@@ -137,14 +137,20 @@ std::optional<Selection> Subscriptions::Select(std::string_view queue, const Rec
   const std::vector<std::string> keys = KeysOf(message.topic);
   std::optional<Selection> selection;
   bool is_explained = false;
+  // A message that comes from both the relay and the queue for QoS 0 is sent for the relay.
+  const bool is_for_qos_0 = queue.empty() || queue.ends_with("qos0");
+  bool is_also_relayed = false;
   const auto compare_with = [&](std::string_view index_key) {
     for (auto [entry, end] = by_key_.equal_range(index_key); entry != end; ++entry) {
       const Subscription& each = *entry->second;
       const auto is_routed = [&each](const std::string& key) {
         return KeyMatches(each.binding_key, key);
       };
-      if (each.queue != queue || std::ranges::none_of(keys, is_routed)) continue;
+      const bool is_source =
+          is_for_qos_0 ? !each.is_shared() && each.options.qos == 0 : each.queue == queue;
+      if (!is_source || std::ranges::none_of(keys, is_routed)) continue;
       is_explained = true;
+      is_also_relayed = is_also_relayed || (each.is_relayed() && !queue.empty());
       const bool matches =
           Matches(each.filter(), message.topic) || (each.is_imported && is_routed(keys.front()));
       if (!matches || (each.options.no_local && message.publisher == self)) continue;
@@ -157,6 +163,7 @@ std::optional<Selection> Subscriptions::Select(std::string_view queue, const Rec
   };
   compare_with("");
   for (const std::string& key : keys) compare_with(key);
+  if (is_also_relayed) return std::nullopt;
   return is_explained ? selection
                       : Selection{.qos = std::min<uint8_t>(message.qos, 1), .is_explained = false};
 }

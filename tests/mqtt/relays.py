@@ -47,10 +47,30 @@ class Relayed(MqttTest):
             reader.subscribe(each, 0)
         topics = ["a/b", "c/b", "v1.0/x", "a", "x" * 300, "v1/0/x"] * 500
         writer.send(b"".join(writer.encode_publish(topic, b"%d" % n) for n, topic in enumerate(topics)))
-        self.assertEqual([reader.receive()[3:5] for _ in topics], [(topic, b"%d" % n) for n, topic in enumerate(topics)])
+        received = sorted((reader.receive()[3:5] for _ in topics), key=lambda each: each[0])
+        self.assertEqual(received, sorted(((topic, b"%d" % n) for n, topic in enumerate(topics)), key=lambda each: each[0]))
         for header in ("CC", "BCC"):
             self.assertTrue(self.is_routed("elsewhere", header, headers={header: ["a.c"]}))
             self.assertEqual(reader.receive().payload, header.encode())
+
+    def test_filters_that_multiply_the_work_of_the_relay_get_queues(self):
+        node = self.start()
+        overlapping = self.reader("a/b", "overlapping")
+        overlapping.subscribe("a/#", 0)
+        for number in range(40):
+            self.reader(f"devices/{number}/#")
+        last = [self.reader("+/" * number + "x", f"shape{number}") for number in range(1, 33)][-1]
+        self.assertEqual({name for name in queues(node) if "relay" not in name},
+                         {"mqtt-subscription-overlappingqos0", "mqtt-subscription-shape32qos0"})
+        last.publish("a/" * 32 + "x", b"deep")
+        self.assertEqual([each.receive().payload for each in (overlapping, last)], [b"deep"] * 2)
+
+    def test_the_bindings_of_many_subscribers_end_with_them(self):
+        node = self.start()
+        self.reader("stays")
+        for each in [self.reader(f"devices/{number}") for number in range(200)]:
+            each.drop()
+        await_that(lambda: [row["routing_key"] for row in node.rows("list_bindings") if row["source_name"]] == ["stays"], "they are removed")
 
     def test_a_subscription_changes_its_qos_and_gets_no_earlier_message(self):
         self.start()
