@@ -314,10 +314,22 @@ void SourceConsumer::Consume() {
       [this](const absl::StatusOr<client::Reply>& reply) {
         if (!reply.ok()) return Fail(reply.status());
         if (reply->name.empty()) return run_->Fail(absl::InternalError("the consumer has no tag"));
-        if (options_.reads_by_offset) run_->memory().stream_position.OnConsuming(run_->WallNow());
+        OnConsuming();
         const std::string replaced = std::exchange(tag_, reply->name);
         replaced.empty() ? OnChanged() : Cancel(replaced);
       });
+}
+
+// A queue can have messages from a stream, with their offsets. The link must not take one of them
+// for a message that it has moved. Versions of Warren without sections report no streams.
+void SourceConsumer::OnConsuming() {
+  if (!options_.reads_by_offset) return;
+  StreamPosition& position = run_->memory().stream_position;
+  if (has_stream_report_ || !KeepsStreamPositions() ||
+      !run_->Supports(End::kSource, broker::kSectionsCapability))
+    return position.OnConsuming(run_->WallNow());
+  options_.reads_by_offset = false;
+  position.ForgetOffsets();
 }
 
 void SourceConsumer::Cancel(const std::string& tag) {
@@ -365,7 +377,7 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   }
   if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
-  if ((options_.reads_by_offset || is_probing_ || taken_ == 0) && !NoteOffset(message)) return;
+  if (options_.reads_by_offset && !NoteOffset(message)) return;
   ++taken_;
   std::string unmarked;  // A publisher may have set the header. Only a consumer gets sections.
   if ((!gets_sections_ || message.consumer_tag.empty()) && broker::HasSections(message.properties))
@@ -380,17 +392,10 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   events_.delivered(message);
 }
 
-// In a stream, the next consumer must continue after this message. Returns false if the link must
-// not move it.
+// The next consumer must continue after this message. Returns false if the link must not move it.
 bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
   const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
   if (!offset || *offset < 0 || *offset == INT64_MAX) return true;
-  // If the queue only has a message from a stream, Warren ignores the position.
-  OnStreamFound();
-  if (!options_.reads_by_offset) {
-    if (is_probing_) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
-    return true;
-  }
   using Finding = StreamPosition::Finding;
   StreamPosition& position = run_->memory().stream_position;
   const StreamPosition::Message delivered{.offset = *offset,
@@ -423,7 +428,10 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
 
 // Without x-stream-offset, the definition does not say that the source is a stream.
 void SourceConsumer::OnStreamFound() {
-  if (options_.reads_by_offset || !KeepsStreamPositions()) return;
+  if (!KeepsStreamPositions()) return;
+  has_stream_report_ = true;
+  run_->memory().known_stream = options_.consumer.queue;
+  if (options_.reads_by_offset) return;
   BeginPosition();
   run_->memory().stream_position.OnConsume(run_->WallNow());
 }
@@ -468,7 +476,6 @@ void SourceConsumer::OnReport(const client::ReturnedView& report) {
                           std::string(report.routing_key));
   }
   if (report.code != broker::kGapReportCode) return;
-  if (KeepsStreamPositions()) run_->memory().known_stream = options_.consumer.queue;
   OnStreamFound();
   const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
   const int64_t messages =

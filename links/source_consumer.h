@@ -155,6 +155,7 @@ class SourceConsumer {
   void EndConsumer();
   void CancelWhenQuiet();
   void Consume();
+  void OnConsuming();
   void Cancel(const std::string& tag);
   void OnChanged();
   void GetMore();
@@ -180,6 +181,7 @@ class SourceConsumer {
   bool began_sharing_ = false;  // Such a consumer is replaced, so that a later run can evict it.
   bool must_renew_ = false;
   bool gets_sections_ = false;
+  bool has_stream_report_ = false;  // The source has reported that the queue is a stream.
   bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.

@@ -489,6 +489,15 @@ class RabbitMqTest(ShovelTest):
 
         self.for_each_direction(check)
 
+    def test_the_offsets_of_messages_do_not_make_their_queue_a_stream(self):
+        self.queue(self.rabbit.client(), "from_stream", queue_type="quorum")
+        self.queue(self.home.client(), "from_stream")
+        self.publish(self.rabbit, "from_stream", numbers(50), headers={"x-stream-offset": Value("l", 7)})
+        self.shovel(self.rabbit.uri, "amqp://", "offsets", src_queue="from_stream", dest_queue="from_stream", workers=2)
+        self.addCleanup(self.home.ctl, "clear_parameter", "shovel", "offsets")
+        await_that(lambda: self.length(self.rabbit.client(), "from_stream") == 0, "the shovel has taken all messages")
+        self.assertNotIn("invalid arg", self.home.log())
+
     def test_a_failing_destination_does_not_use_up_the_delivery_limit(self):
         client = self.rabbit.client()
         self.addCleanup(client.ask, "queue.delete", {"queue": "limited"})

@@ -8,6 +8,7 @@ import shutil
 import time
 
 from tests.harness import runner
+from tests.harness.amqp.wire import Value
 from tests.harness.sites import SECRET, Sites
 from tests.harness.waiting import await_that
 from tests.links.clusters import one_node
@@ -253,6 +254,33 @@ class DefinedAgainTest(ShovelTest):
 
 
 class StreamWithoutOffsetTest(ShovelTest):
+    def move_as(self, user, **properties):
+        """After a change of its user, a shovel asks a stream for the last message that it has moved, and skips it."""
+        self.home.ctl("add_user", user, "secret")
+        self.home.ctl("set_permissions", user, ".*", ".*", ".*")
+        self.shovel(f"amqp://{user}:secret@127.0.0.1:{self.home.port}", "amqp://", src_predeclared=True)
+        await_that(lambda: {"user": user} in self.home.rows("list_connections", "user"), "the shovel has this user")
+        self.await_status(state="running")
+        self.publish(self.home, "in", [b"same"], **properties)
+        self.assertEqual(self.get(self.home.client(), "out").body, b"same")
+
+    def test_the_offset_of_a_message_does_not_make_its_queue_a_stream(self):
+        self.home = one_node(self.enterContext, "one")
+        self.queue(self.home.client(), "in", queue_type="quorum")
+        for user in ("ann", "bob"):
+            self.move_as(user, headers={"x-stream-offset": Value("l", 0)})
+
+    def test_the_position_in_a_stream_does_not_apply_to_a_queue_that_replaces_it(self):
+        self.home = one_node(self.enterContext, "one")
+        self.queue(self.home.client(), "in", queue_type="stream")
+        self.move_as("ann")
+        self.home.ctl("pause_shovel", "s")
+        self.await_status(state="paused")
+        self.home.ctl("delete_queue", "in")
+        self.queue(self.home.client(), "in", queue_type="quorum")
+        self.home.ctl("resume_shovel", "s")
+        self.move_as("bob", headers={"x-stream-offset": Value("l", 0)})
+
     def test_a_deleted_stream_is_declared_as_a_stream(self):
         self.home = one_node(self.enterContext, "one")
         self.queue(self.home.client(), "in", queue_type="stream")
