@@ -336,10 +336,14 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   const bool is_switched = (history_ & kAfterSwitchover) != 0 && record->history != history_ &&
                            record->epoch + 1 == epoch_;
   StreamPosition::State state = record->state;
-  if (record->epoch != 0 && record->epoch < epoch_ && !is_switched) state.period = epoch_;
+  const bool has_failed_over = record->epoch != 0 && record->epoch < epoch_ && !is_switched;
+  // Only the source knows its position. With another identity, the link would begin at the end.
+  const bool lacks_start = state.depends_on_time && !state.since && !state.known;
+  if (has_failed_over && !lacks_start) state.period = epoch_;
   StreamPosition position(state);
   // Without a message of its own, a rewound link would begin again where its definition says.
-  const bool may_trust_source = is_switched && !state.known && !spec.is_node_local;
+  const bool may_trust_source =
+      !spec.is_node_local && (has_failed_over ? lacks_start : is_switched && !state.known);
   if (may_trust_source && record->link_id == link_id_) {
     position.OnRestart();
   } else if (record->history != history_ || record->link_id != link_id_ ||

@@ -252,6 +252,29 @@ class DefinedAgainTest(ShovelTest):
         self.publish(self.far, "in", [LAST])
         self.assertEqual(self.bodies(sites.west.node, "out"), [])
 
+    def test_a_failover_before_its_first_consumer_skips_nothing(self):
+        sites = self.enterContext(Sites(1, 1))
+        self.home, far = sites.east.node, one_node(self.enterContext, "far")
+        self.queue(far.default_client, "in", queue_type="stream")
+        self.queue(far.default_client, "out")
+        keys = {"src_consumer_args": {"x-stream-offset": "next"}, "dest_predeclared": True}
+        self.shovel(far.uri, far.uri, **keys)
+        await_that(lambda: "warren-link" in far.ctl("list_stream_tracking", "in"), "the source has the position")
+        self.home.ctl("clear_parameter", "shovel", "s")
+        await_that(lambda: "link_position" not in self.home.ctl("list_global_parameters"), "the shovel has forgotten its position")
+        far.default_client.ask("queue.delete", {"queue": "out"})
+        self.publish(far, "in", [b"backlog"])
+        self.shovel(far.uri, far.uri, **keys)
+        await_that(lambda: "link_position" in self.home.ctl("list_global_parameters"), "the shovel has a record")
+        sites.await_copy()
+        sites.east.kill()
+        sites.failover()
+        self.home = sites.west.node
+        self.queue(far.default_client, "out")
+        self.await_status(state="running")
+        self.publish(far, "in", [LAST])
+        self.assertEqual(self.bodies(far, "out"), [b"backlog"])
+
 
 class StreamWithoutOffsetTest(ShovelTest):
     def move_as(self, user, **properties):
