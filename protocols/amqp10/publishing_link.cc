@@ -61,12 +61,17 @@ std::optional<Error> CheckConversion(const Sections& sections, const amqp10::Pro
                "the annotation x-cc must be a list of strings that fits into a frame"};
 }
 
-// absolute-expiry-time depends on the client's clock, so ttl has precedence.
+enum class Sender : uint8_t { kApplication, kShovel };
+
+// absolute-expiry-time depends on the client's clock, so ttl has precedence. Dead-lettering ends an
+// expiry, but can remove only ttl, because the other field belongs to the bare message.
 std::optional<uint64_t> TimeToLive(const Sections& sections, const amqp10::Properties& properties,
-                                   int64_t now_ms) {
+                                   Sender sender, int64_t now_ms) {
   constexpr uint64_t kEndless = uint64_t{10} * 365 * 86'400 * 1000;
   if (const std::optional<uint64_t> ttl = amqp10::Header::Of(sections.header).ttl.AsUnsigned())
     return ttl;
+  if (sender == Sender::kShovel || sections.message_annotations.Find(amqp10::kDeathsAnnotation))
+    return std::nullopt;
   const std::optional<uint64_t> until_expiry = TimeUntil(properties.absolute_expiry_time, now_ms);
   return until_expiry.value_or(0) < kEndless ? until_expiry : std::nullopt;
 }
@@ -225,8 +230,9 @@ bool PublishingLink::Publish(const Delivery& delivery) {
   const bool has_times = !due.is_null() || !properties.absolute_expiry_time.is_null() ||
                          !amqp10::Header::Of(sections.header).ttl.is_null();
   const int64_t now_ms = has_times ? absl::ToUnixMillis(session().platform().wall_now()) : 0;
+  const Sender sender = selects_queues_ ? Sender::kShovel : Sender::kApplication;
   const std::optional<uint64_t> ttl_ms =
-      has_times ? TimeToLive(sections, properties, now_ms) : std::nullopt;
+      has_times ? TimeToLive(sections, properties, sender, now_ms) : std::nullopt;
   const uint64_t delay_ms = TimeUntil(due, now_ms).value_or(0);
   if (delay_ms > kDelayMillisecondsMax)
     return reject({Condition::kInvalidField, "x-opt-delivery-time is more than 49 days from now"});

@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import tempfile
+import time
 
 from tests.harness import amqp10, runner
 from tests.harness.amqp.wire import Value
@@ -14,6 +15,11 @@ from tests.links.shovels import LAST, ShovelTest, numbers
 
 FROM = {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}
 TO = {"dest_protocol": "amqp10", "dest_queue": None, "dest_address": "/queues/out"}
+
+
+def expiring_at(milliseconds):
+    """Returns a bare message with this absolute-expiry-time."""
+    return bytes.fromhex("005373 c0 12 09" + " 40" * 8 + " 83") + milliseconds.to_bytes(8, "big") + bytes.fromhex("005375 a0 01 78")
 
 
 class Amqp10Test(ShovelTest):
@@ -45,6 +51,19 @@ class PairTest(Amqp10Test):
                 await_that(lambda: self.home.rows("list_queues", "messages") == [{"messages": 0}], "it is acknowledged")
         (row,) = self.home.api("GET", "/shovels")[1]
         self.assertEqual((row["src_protocol"], row["src_address"], row["dest_address"]), ("amqp10", "/queues/in", "/queues/out"))
+
+    def test_dead_letters_do_not_expire_again(self):
+        self.queue(self.home.default_client, "expiring", dead_letter_exchange="", dead_letter_routing_key="in")
+        self.assertEqual(self.connect(self.home).send("/queues/expiring", expiring_at(1)), amqp10.ACCEPTED)
+        letter = self.connect(self.home).receive("/queues/in")
+        self.assertEqual(self.connect(self.home).send("/queues/in", letter), amqp10.ACCEPTED)  # As an application does.
+        self.shovel(self.home.uri, self.far.uri, **TO)
+        self.assertTrue(self.connect(self.far).receive("/queues/out").endswith(expiring_at(1)))
+
+    def test_a_shovel_keeps_the_expiry_of_other_messages(self):
+        self.assertEqual(self.connect(self.home).send("/queues/in", expiring_at(int(time.time() + 3600) * 1000)), amqp10.ACCEPTED)
+        self.shovel(self.home.uri, self.far.uri, **TO)
+        self.assertIn("expiration", self.get(self.far.default_client, "out").properties)
 
     def test_federation_keeps_the_bytes(self):
         for node in (self.home, self.far):
