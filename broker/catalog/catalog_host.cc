@@ -236,11 +236,12 @@ void CatalogHost::PublishHealing() {
 
 void CatalogHost::PublishOutdated() {
   const replication::Group* const group = owner_ == nullptr ? nullptr : owner_->Find(kCatalogGroup);
-  const bool is_outdated = group != nullptr && group->IsOutdated();
+  const bool has_failed = group != nullptr && !group->IsRunning() && !group->View().fault.empty();
+  const bool is_outdated = has_failed || (group != nullptr && group->IsOutdated());
   if (is_outdated == is_outdated_) return;
   is_outdated_ = is_outdated;
   if (!is_outdated) return logger_.Info("catalog.current");
-  logger_.Error("catalog.outdated");
+  if (!has_failed) logger_.Error("catalog.outdated");  // Otherwise the group has logged the cause.
   if (when_outdated_ != nullptr) when_outdated_();
 }
 

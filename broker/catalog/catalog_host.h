@@ -118,13 +118,15 @@ class CatalogHost final : public CatalogListener {
   void Execute(cluster::Order order);
   void Stop();  // Call before the node is destroyed.
 
-  // Returns whether this node's definitions are known to be old, because its disk hangs; see
-  // replication::Group::IsOutdated(). The node must then serve no client. Thread safety: any
-  // thread.
+  // Returns whether this node's definitions no longer follow those of the cluster: its replica has
+  // failed, or see replication::Group::IsOutdated(). The node must then serve no client. Thread
+  // safety: any thread.
   bool is_outdated() const { return is_outdated_; }
   static constexpr char kWhyOutdated[] =
-      "the definitions of this node are outdated because of its disk";
-  // Calls `then` whenever that begins. Both run on the catalog's shard.
+      "the definitions of this node are outdated: its disk hangs, or their replica has failed";
+  // Updates is_outdated(). Call regularly on the catalog's shard, as a failed replica is silent.
+  void PublishOutdated();
+  // Calls `then` whenever it becomes true. Both run on the catalog's shard.
   void WhenOutdated(absl::AnyInvocable<void()> then) { when_outdated_ = std::move(then); }
 
   replication::ShardNo shard() const { return shard_; }
@@ -161,7 +163,6 @@ class CatalogHost final : public CatalogListener {
   void BeginOwn();
   void Notify(std::span<const cluster::Change> changes);
   void PublishHealing();
-  void PublishOutdated();
 
   TopologyPublisher* const publisher_;
   const std::vector<CatalogListener*> followers_;

@@ -289,6 +289,7 @@ void ShardBroker::Tick() {
   if (serves_) quota_meter_->Tick();
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
+  shared_->catalog->PublishOutdated();
   tasks_->Tick();
   if (serves_ && is_active_site_) {
     mqtt::Duties duties = tasks_->DutiesForMqtt();

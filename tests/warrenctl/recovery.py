@@ -104,6 +104,20 @@ class CopiesOfDifferentTimesTest(WithRecovery):
         self.assertIn("third", a.ctl("list_vhosts"))
 
 
+class FailedCatalogTest(unittest.TestCase):
+    def test_a_node_whose_definitions_have_stopped_serves_no_client(self):
+        nodes = Cluster("abc", {"max_message_size": 100_000, "warren.storage.segment_size": "64MiB"})
+        nodes["c"].settings["warren.storage.segment_size"] = "5MiB"  # Too small for the import.
+        self.enterContext(nodes).await_votes()
+        client = nodes["c"].client()
+        large = [{"name": str(number), "value": "x" * 200_000} for number in range(15)]
+        nodes["a"].ctl("import_definitions", stdin=json.dumps({"global_parameters": large}))
+        nodes["c"].await_log("group.failed")
+        await_that(lambda: "are outdated" in nodes["c"].attempt("check_running").stderr, "c is not ready", every=0.2)
+        self.assertEqual(client.next().name, "connection.close")
+        nodes["a"].ctl("check_running")
+
+
 class RemovedNodeTest(WithRecovery):
     def test_recovering_a_removed_node_does_not_stop_its_cluster(self):
         a, c = self.a, self.c
