@@ -171,11 +171,13 @@ HttpResponse GetGlobalParameter(const Context& context, const Request& request) 
   return parameter ? AnswerObject(request, *parameter) : NotFound();
 }
 
-// The broker's own parameters identify the cluster and its messages, for all vhosts.
+// The broker's own parameters identify the cluster and its messages, or choose the vhost of MQTT
+// clients. So they concern all vhosts.
 bool MayChangeGlobal(const Request& request, std::string_view name) {
   const bool is_own = name.starts_with("internal") || name == broker::kHistoryParameter ||
                       name == broker::kClusterNameParameter || name == cluster::kImportedDigest ||
-                      cluster::BelongsToMigration(name);
+                      cluster::BelongsToMigration(name) || name == "mqtt_default_vhosts" ||
+                      name == "mqtt_port_to_vhost_mapping";
   return !is_own || request.IsAdministrator();
 }
 

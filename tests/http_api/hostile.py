@@ -78,8 +78,8 @@ class RightsTest(WithMaker):
         self.assertIn("RESOURCE_LOCKED", answer["reason"])
 
     def test_only_administrators_change_the_brokers_own_global_parameters(self):
-        for name, method in itertools.product(("queue_history", "internal_cluster_id", "cluster_name"),
-                                              ("PUT", "DELETE")):
+        names = ("queue_history", "internal_cluster_id", "cluster_name", "mqtt_default_vhosts", "mqtt_port_to_vhost_mapping")
+        for name, method in itertools.product(names, ("PUT", "DELETE")):
             self.assertEqual(self.as_maker(method, f"/global-parameters/{name}", {"value": "x"})[0], 401, name)
         self.assertEqual(self.as_maker("PUT", "/global-parameters/team", {"value": "x"})[0], 201)
 
