@@ -21,7 +21,7 @@ namespace json = boost::json;
 
 // The other arguments by which an existing queue would treat messages differently.
 constexpr const char* kFixedKeys[] = {
-    "dead-letter-exchange", "dead-letter-routing-key", "overflow",
+    "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy", "overflow",
     "max-priority",         "single-active-consumer",  "delivery-limit"};
 
 std::string DescribeRow(const std::string& kind, const json::value& row) {

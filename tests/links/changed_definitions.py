@@ -12,16 +12,17 @@ UNCHANGED = queue("same", max_length=2), policy("same", {"expires": 99999}), exc
 EARLIER = {
     "users": [LOGIN, {**LOGIN, "name": "deleted"}],
     "permissions": [{"user": "left", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
-    "queues": [UNCHANGED[0], queue("limited", max_length=2), queue("routed"), queue("typed")],
+    "queues": [UNCHANGED[0], queue("limited", max_length=2), queue("routed"), queue("typed"), queue("safe", "quorum")],
     "policies": [UNCHANGED[1], policy("brief", {"message-ttl": 1})],
     "exchanges": [UNCHANGED[2], exchange("changed"), exchange("deleted")]}
 PRESENT = {
     "users": [LOGIN],
-    "queues": [UNCHANGED[0], queue("limited"), queue("routed", dead_letter_exchange="same"), queue("typed", "quorum")],
+    "queues": [UNCHANGED[0], queue("limited"), queue("routed", dead_letter_exchange="same"), queue("typed", "quorum"),
+               queue("safe", "quorum", dead_letter_strategy="at-least-once")],
     "policies": [UNCHANGED[1]],
     "exchanges": [UNCHANGED[2], {**exchange("changed"), "type": "direct"}]}
 HARMFUL = {f"{name} in vhost '/'" for name in (
-    "permission of 'left'", "queue 'limited'", "queue 'routed'", "queue 'typed'", "policy 'brief'",
+    "permission of 'left'", "queue 'limited'", "queue 'routed'", "queue 'typed'", "queue 'safe'", "policy 'brief'",
     "operator_policy 'cap'", "exchange 'changed'")}
 
 
