@@ -40,7 +40,8 @@ void AddIfTemporary(const cluster::QueueGone& gone, const cluster::State& state,
   const cluster::Incarnation born = queue.owner ? queue.owner->incarnation : queue.born;
   const bool has_restarted =
       home == process.node && born != process.incarnation && (queue.owner || !queue.is_on_disk());
-  const bool is_removed = !state.members().contains(home) && !queue.is_replicated();
+  const bool is_removed =
+      home != process.node && !state.members().contains(home) && !queue.is_replicated();
   if (gone.cause == cluster::DeletionCause::kRequest && !has_restarted && !is_removed) return;
   ledger->AddEvent(
       queue.vhost,

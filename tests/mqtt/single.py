@@ -345,6 +345,12 @@ class OneNode(MqttTest):
         self.assertLessEqual({"failing_client", "discarded_messages"}, {row["kind"] for row in rows})
         self.assertNotRegex(str(rows), "offlineqos1|unroutable")
 
+    def test_a_subscriber_that_leaves_is_no_loss(self):
+        node = self.start()
+        self.subscriber(node, "t").disconnect()
+        await_that(lambda: not queues(node), "its queue is deleted")
+        self.assertNotIn("ended with their node", node.ctl("balance"))
+
     def test_the_http_api_lists_and_deletes(self):
         node = self.start()
         self.assertEqual(node.rows("list_mqtt_sessions"), [])
