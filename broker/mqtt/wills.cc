@@ -39,6 +39,10 @@ class Wills::Sending final : private QueuePublisher {
   void Tick() {
     if (context_.platform.now() - begun_ >= absl::Seconds(1)) waiters_.clear();
     if (is_writing_ || unanswered_ > 0 || failed_.empty()) return;
+    if (HasClientReturned()) {
+      failed_.clear();
+      return Refuse(kWhyOvertaken);
+    }
     unsent_ = std::exchange(failed_, {});
     unanswered_ = unsent_.size();
     SendUnsent();
@@ -46,8 +50,14 @@ class Wills::Sending final : private QueuePublisher {
 
  private:
   static constexpr absl::Duration kRetriesLast = absl::Minutes(10);  // For an unavailable queue.
+  static constexpr char kWhyOvertaken[] = "its client has returned while it waited for a queue";
 
   bool HasWaited() const { return row_.key().starts_with(kWaitingWillRow); }
+  // The will could then follow the message by which the client says that it is online.
+  bool HasClientReturned() const {
+    const Table::Row* const session = context_.table.Find(RowKey(kSessionRow, client_id_));
+    return session != nullptr && SessionRecord::Decode(session->value()).is_connected();
+  }
 
   void Begin() {
     const absl::StatusOr<Message> message = Message::Parse(due_.will.message);
@@ -63,7 +73,7 @@ class Wills::Sending final : private QueuePublisher {
     head.envelope = encoded;
     content_ = EncodeMessage(head, base::BytesChain(message->body()));
     message_ = *Message::Parse(content_);
-    if (HasWaited()) return Route();
+    if (HasWaited()) return HasClientReturned() ? Refuse(kWhyOvertaken) : Route();
     if (due_.will.user.empty()) return Retain();
     Peer peer;
     peer.is_loopback = true;
@@ -162,8 +172,8 @@ class Wills::Sending final : private QueuePublisher {
     using queue::Refusal;
     Copy& copy = copies_[ticket.value() / 2];
     // The stamp of a will that has waited can be too old for the queue to check.
-    const bool is_stamp_refused = (is_finished_ || HasWaited()) && reason != Refusal::kNone &&
-                                  reason != Refusal::kLength && reason != Refusal::kRemoved;
+    const bool is_stamp_refused =
+        reason != Refusal::kNone && reason != Refusal::kLength && reason != Refusal::kRemoved;
     if (is_stamp_refused) copy.message.producer = {};
     // An exclusive queue ends with its client, and a full queue counts its own refusals.
     if (kind != replication::PublishOutcome::Kind::kConfirmed &&

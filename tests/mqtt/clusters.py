@@ -254,6 +254,23 @@ class ClassicQueues(MqttTest):
         reader.publish("state", b"end")
         self.assertEqual(reader.receive_until(b"end"), [])
 
+    def test_a_waiting_will_does_not_follow_the_messages_of_its_returned_client(self):
+        nodes = Cluster("abc")
+        with_mqtt(*nodes.values())
+        a, b, c = self.enterContext(nodes).values()
+        self.subscriber(c, "state", "away", **STORED).disconnect()
+        reader = self.subscriber(a, "state")
+        nodes.await_votes()
+        c.stop()
+        await_that(lambda: reader.publish("state", b"probe") == 0x83, "the queue is known to be down", 120)
+        self.connect(a, "device", will={"topic": "state", "payload": b"offline", "qos": 1}).drop()
+        reader.receive_until(b"offline")
+        device = self.connect(b, "device")
+        a.await_log("its client has returned")
+        c.start()
+        await_that(lambda: device.publish("state", b"online") == 0, "the queue is back")
+        self.assertNotIn(b"offline", payloads(self.connect(b, "away", **STORED).receive_until(b"online")))
+
 
 class TwoSites(MqttTest):
     def test_a_client_finds_its_session_after_a_failover_which_sends_no_wills(self):

@@ -223,6 +223,27 @@ class OneNode(MqttTest):
         node.ctl("clear_vhost_limits")
         self.assertLess(len(self.connect(node, "mourner", **STORED).receive_until(b"last" + bytes(60_000))), 50)
 
+    def test_wills_that_wait_for_an_alarm_survive_many_changes(self):
+        node = self.start()
+        reader = self.subscriber(node, "wills", **STORED)
+        leaving = {at: self.connect(node, name, will={"topic": "wills", "payload": name, "qos": 1})
+                   for at, name in ((45, "z-old"), (215, "a-new"))}  # Wills are sent in the order of their clients.
+        node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+        await_that(lambda: node.attempt("check_alarms").returncode != 0, "there is an alarm")
+        hello = mqtt.packet("CONNECT", mqtt.string("MQTT") + b"\4\xc2\0\0" + b"".join(map(mqtt.string, ("", *node.login))))
+        for number in range(300):  # Each connection changes the state twice. A queue checks the latest 65,536 stamps.
+            if number in leaving:
+                leaving[number].drop()
+            others = [socket.create_connection(("127.0.0.1", node.mqtt_port)) for _ in range(200)]
+            for each in others:
+                each.sendall(hello)
+            for each in others:
+                with each:
+                    self.assertEqual(each.recv(4), b"\x20\2\0\0")
+                    each.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        node.ctl("set_vm_memory_high_watermark", "0.6")
+        self.assertEqual({reader.receive().payload for _ in leaving}, {b"z-old", b"a-new"})
+
     def test_a_user_cannot_resume_topics_that_it_may_not_read(self):
         node = self.start()
         self.add_ann(node, "^own")
