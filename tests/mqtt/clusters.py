@@ -310,10 +310,19 @@ class TwoSites(MqttTest):
         with_mqtt(*sites.nodes)
         self.enterContext(sites)
         self.subscriber(sites.east.node, "t/#", "device", 2, **STORED).disconnect()
+
+        def changes():
+            return next(row["messages"] for row in sites.active.node.rows("list_queues", "name", "messages") if row["name"] == STATE)
+
         for name in ("a", "b"):
-            self.connect(sites.active.node).publish(f"t/{name}", name.encode(), 2, retain=True)
+            writer = self.connect(sites.active.node, will={"topic": "unused", "payload": b""})  # Its end waits for the state.
+            writer.publish(f"t/{name}", name.encode(), 2, retain=True)
+            writer.disconnect()
+            before = changes()
             sites.await_copy()
             sites.switchover()
+            # If the roles changed again before that, the session would be in doubt.
+            await_that(lambda: changes() > before, "the site has adopted the session")
         client = self.connect(sites.east.node, "device", **STORED)
         self.assertEqual([client.next().payload for _ in "ab"], [b"a", b"b"])
         self.assertEqual([row["topic"] for row in sites.east.node.rows("list_retained_messages")], ["t/a", "t/b"])
