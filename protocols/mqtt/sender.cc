@@ -8,6 +8,7 @@
 #include "base/coding.h"
 #include "base/text/text.h"
 #include "broker/messages/mqtt_topic.h"
+#include "broker/publishing/message_router.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/catalog/records/mqtt_names.h"
 #include "protocols/mqtt/session.h"
@@ -95,8 +96,9 @@ void Sender::Deliver(const Deliveries& deliveries) {
 
 void Sender::Flush() {
   if (is_held_ || is_reading_ || !SendFrom(&retained_)) return;
+  const bool has_sent_all = SendFrom(&unacknowledged_);  // First, because of KeepRelayed().
   SendFrom(&acknowledged_);
-  if (SendFrom(&unacknowledged_)) SendRelayed();
+  if (has_sent_all) SendRelayed();
   if (!scans_.empty() && !is_stopped_ && unwritten_.empty() &&
       session_.connection().TakesMessages())
     ReadRetained();
@@ -128,8 +130,34 @@ void Sender::KeepRelayed() {
 
 // Returns whether it has sent all.
 bool Sender::SendFrom(base::Ring<Outgoing>* line) {
-  while (!line->empty() && !is_stopped_ && Send(line)) line->PopFront();
+  while (!line->empty() && !is_stopped_ && HasTurn() && Send(line)) line->PopFront();
   return line->empty();
+}
+
+// Comparing a message with many filters counts as routing, so it leaves time for other vhosts.
+bool Sender::HasTurn() {
+  constexpr size_t kFewFilters = 4;
+  if (awaits_turn_ || session_.subscriptions().all().size() <= kFewFilters) return !awaits_turn_;
+  VhostTurns& turns = session_.connection().platform().router->turns().routing;
+  if (!turns.MustWait(session_.connection().vhost())) return true;
+  awaits_turn_ = true;
+  turns.Wait(session_.connection().vhost(), session_.Guard([this] {
+    awaits_turn_ = false;
+    Flush();
+    session_.FlushLater();
+  }));
+  return false;
+}
+
+std::optional<Selection> Sender::Select(const cluster::Queue& queue, const Received& message) {
+  std::optional<Selection> selection =
+      session_.subscriptions().Select(SourceOf(queue), message, session_.publisher_hash(), &steps_);
+  if (steps_ >= VhostTurns::kSlowSteps) {
+    const Connection& connection = session_.connection();
+    connection.platform().router->turns().routing.Count(connection.vhost(),
+                                                        std::exchange(steps_, 0));
+  }
+  return selection;
 }
 
 void Sender::CheckAccess(base::Ring<Outgoing>* line, std::string key) {
@@ -155,9 +183,7 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
   const bool was_begun = id != 0 && !unanswered_.empty() && WasBegun(outgoing, *message, id);
   const Received received = Received::From(*message);
   Outgoing chosen = outgoing;
-  if (!chosen.selection)
-    chosen.selection = session_.subscriptions().Select(SourceOf(*outgoing.queue), received,
-                                                       session_.publisher_hash());
+  if (!chosen.selection) chosen.selection = Select(*outgoing.queue, received);
   // A slash in a key of another protocol can match a binding whose permission does not cover it.
   const bool has_slash =
       !received.publisher && absl::StrContains(base::Text(message->routing_key()), '/');
@@ -375,7 +401,6 @@ void Sender::WhenSettled(cluster::GroupId group, base::Callback<void()> then) {
 // ---- Retained messages
 
 void Sender::SendRetained(RetainedRequest request) {
-  CancelRetained(request.scan.filter);
   scans_.push_back(std::move(request));
   if (!is_reading_ && retained_.empty()) ReadRetained();
 }

@@ -47,7 +47,7 @@ class Sender {
 
   void Deliver(const Deliveries& deliveries);
   void KeepRelayed();  // Takes the relay's messages, because a filter moves to a queue.
-  void SendRetained(RetainedRequest request);  // Replaces one with the same filter.
+  void SendRetained(RetainedRequest request);
   void CancelRetained(std::string_view filter);
   void OnAcknowledgement(Type type, const Acknowledgement& packet);
   void Flush();
@@ -82,6 +82,8 @@ class Sender {
   bool TakeRelayed();
   void SendRelayed();
   bool SendFrom(base::Ring<Outgoing>* line);
+  bool HasTurn();
+  std::optional<Selection> Select(const cluster::Queue& queue, const Received& message);
   bool Send(base::Ring<Outgoing>* line);
   void CheckAccess(base::Ring<Outgoing>* line, std::string key);
   static bool FollowsRepetitions(const Outgoing& outgoing, const Message& message);
@@ -109,7 +111,9 @@ class Sender {
   std::map<uint16_t, uint64_t> unanswered_;
   std::list<Unwritten> unwritten_;  // The first one awaits the store.
   std::map<std::string, uint16_t, std::less<>> aliases_;
+  uint64_t steps_ = 0;  // Of Select(), until the vhost is charged for them.
   uint16_t last_free_id_ = 0;
+  bool awaits_turn_ = false;
   bool is_held_ = true;
   bool is_reading_ = false;  // A page.
   bool is_stopped_ = false;

@@ -262,10 +262,7 @@ void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
   if (type == Type::kSubscribe || type == Type::kUnsubscribe) {
     const Decoded<FilterList> decoded = DecodeFilters(type, body.view(), version);
     if (const auto* const error = std::get_if<Error>(&decoded)) return connection_.Fail(*error);
-    request_ =
-        std::make_unique<Request>(Request{.body = body, .filters = std::get<FilterList>(decoded)});
-    is_busy_ = true;
-    return NextFilter();
+    return BeginRequest(body, std::get<FilterList>(decoded));
   }
   if ((type < Type::kPuback || type > Type::kPubcomp) && type != Type::kDisconnect) {
     return connection_.Fail(

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -62,8 +64,10 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   struct Request {
     base::Bytes body;
     FilterList filters;
+    QuotaCharge memory;
     std::string codes = {};
     std::vector<Sender::RetainedRequest> retained = {};
+    std::map<std::string_view, size_t> places = {};  // In `retained`, by filter.
   };
 
   // session.cc
@@ -88,9 +92,11 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   QueuePointer FindQueue(const std::string& name) const;
 
   // subscribing.cc
+  void BeginRequest(const base::Bytes& body, const FilterList& filters);
   void NextFilter();
   void EndFilter(uint8_t code);
   void Subscribe(const FilterList::Entry& entry);
+  void AskForRetained(std::string_view filter, SubscriptionOptions options);
   void Unsubscribe(std::string_view name);
   void RefuseFilter(const amqp::ReplyError& error);
   void AnswerRequest();

@@ -27,6 +27,19 @@ uint8_t CodeOf(Reason reason) { return static_cast<uint8_t>(reason); }
 
 }  // namespace
 
+void MqttSession::BeginRequest(const base::Bytes& body, const FilterList& filters) {
+  constexpr size_t kFreeBytes = 4096;  // A client can unsubscribe while its vhost is full.
+  const uint64_t bytes = body.size() > kFreeBytes ? body.size() : 0;
+  if (const Refusal refusal =
+          bytes > 0 ? connection_.AdmitMemory(bytes, amqp::ReplyCode::kPreconditionFailed)
+                    : std::nullopt)
+    return connection_.Fail(Error{Reason::kQuotaExceeded, refusal->text});
+  request_ = std::make_unique<Request>(Request{
+      .body = body, .filters = filters, .memory = ChargeMemory(connection_.quota(), bytes)});
+  is_busy_ = true;
+  NextFilter();
+}
+
 void MqttSession::NextFilter() {
   const std::optional<FilterList::Entry> entry = request_->filters.Next();
   if (entry) return request_->filters.has_options ? Subscribe(*entry) : Unsubscribe(entry->filter);
@@ -105,13 +118,21 @@ void MqttSession::Subscribe(const FilterList::Entry& entry) {
       !added->is_shared() && options.retained != Retained::kNever &&
       (options.retained == Retained::kAlways || subscriptions_.Find(added->name) == nullptr);
   sender_.Hold(true);  // Some clients drop messages that precede SUBACK.
-  Add(*std::move(added), [this, filter = entry.filter, options,
-                          wants_retained](const Refusal& refusal) {
-    if (refusal) return RefuseFilter(*refusal);
-    if (wants_retained)
-      request_->retained.push_back({.scan = {.filter = std::string(filter)}, .options = options});
-    EndFilter(options.qos);
-  });
+  Add(*std::move(added),
+      [this, filter = entry.filter, options, wants_retained](const Refusal& refusal) {
+        if (refusal) return RefuseFilter(*refusal);
+        if (wants_retained) AskForRetained(filter, options);
+        EndFilter(options.qos);
+      });
+}
+
+// A subscription has at most one such request, so its own charge covers the memory.
+void MqttSession::AskForRetained(std::string_view filter, SubscriptionOptions options) {
+  sender_.CancelRetained(filter);
+  std::vector<Sender::RetainedRequest>& retained = request_->retained;
+  const auto [place, is_new] = request_->places.try_emplace(filter, retained.size());
+  if (is_new) retained.push_back({.scan = {.filter = std::string(filter)}});
+  retained[place->second].options = options;
 }
 
 QueueAccess::Needs MqttSession::NeedsOf(const Subscription& subscription) const {
@@ -122,6 +143,13 @@ QueueAccess::Needs MqttSession::NeedsOf(const Subscription& subscription) const 
 
 // Once a session has a queue for QoS 0, no further filter goes to the relay.
 void MqttSession::Add(Subscription added, Step done) {
+  // CheckPermissions() does not see the filter until its binding exists.
+  done = [this, needs = NeedsOf(added), then = std::move(done)](Refusal refusal) mutable {
+    if (refusal) return then(std::move(refusal));
+    access().Require(std::move(needs), [this, then = std::move(then)](Refusal revoked) mutable {
+      revoked ? connection_.Fail(*revoked) : then(std::nullopt);
+    });
+  };
   if (is_stored() || added.is_shared() || added.options.qos > 0 ||
       subscriber().Find(TagOf(added.queue)) != nullptr)
     return AddWithQueue(std::move(added), std::move(done));

@@ -30,6 +30,15 @@ SubscriptionOptions OptionsFrom(const amqp::Table& table) {
           .id = static_cast<uint32_t>(number("id", kSubscriptionIdMax))};
 }
 
+// A comparison ends at the last level of the filter, but searches long levels of the key.
+uint64_t StepsPerFilter(const std::vector<std::string>& keys) {
+  constexpr ptrdiff_t kLevelsMax = 255;
+  constexpr size_t kBytesPerStep = 256;
+  const std::string& key = keys.front();
+  const auto levels = static_cast<uint64_t>(std::min(std::ranges::count(key, '.'), kLevelsMax)) + 1;
+  return keys.size() * (levels + key.size() / kBytesPerStep);
+}
+
 }  // namespace
 
 std::optional<Subscription> Subscription::Of(std::string_view name, SubscriptionOptions options,
@@ -133,15 +142,16 @@ void Subscriptions::Erase(std::string_view name) {
 }
 
 std::optional<Selection> Subscriptions::Select(std::string_view queue, const Received& message,
-                                               uint64_t self) const {
+                                               uint64_t self, uint64_t* steps) const {
   const std::vector<std::string> keys = KeysOf(message.topic);
   std::optional<Selection> selection;
   bool is_explained = false;
   // A message that comes from both the relay and the queue for QoS 0 is sent for the relay.
   const bool is_for_qos_0 = queue.empty() || queue.ends_with("qos0");
   bool is_also_relayed = false;
+  uint64_t compared = 0;
   const auto compare_with = [&](std::string_view index_key) {
-    for (auto [entry, end] = by_key_.equal_range(index_key); entry != end; ++entry) {
+    for (auto [entry, end] = by_key_.equal_range(index_key); entry != end; ++entry, ++compared) {
       const Subscription& each = *entry->second;
       const auto is_routed = [&each](const std::string& key) {
         return KeyMatches(each.binding_key, key);
@@ -163,6 +173,7 @@ std::optional<Selection> Subscriptions::Select(std::string_view queue, const Rec
   };
   compare_with("");
   for (const std::string& key : keys) compare_with(key);
+  if (compared > 1) *steps += compared * StepsPerFilter(keys);
   if (is_also_relayed) return std::nullopt;
   return is_explained ? selection
                       : Selection{.qos = std::min<uint8_t>(message.qos, 1), .is_explained = false};

@@ -63,9 +63,9 @@ class Subscriptions {
   // Returns nullopt if the bindings that have led the message into `queue` were too wide, or have
   // the option No Local. If none of them explains a message, its subscription has changed
   // since, or an operator has routed it there. `queue` is empty for a relay. `self` is the client's
-  // Envelope::publisher.
-  std::optional<Selection> Select(std::string_view queue, const Received& message,
-                                  uint64_t self) const;
+  // Envelope::publisher. Adds an upper bound of the work to `steps`; see kRouteStepsMax.
+  std::optional<Selection> Select(std::string_view queue, const Received& message, uint64_t self,
+                                  uint64_t* steps) const;
 
  private:
   static std::string_view IndexKeyOf(const Subscription& subscription);
