@@ -230,12 +230,13 @@ bool PublishingLink::Publish(const Delivery& delivery) {
   const bool has_times = !due.is_null() || !properties.absolute_expiry_time.is_null() ||
                          !amqp10::Header::Of(sections.header).ttl.is_null();
   const int64_t now_ms = has_times ? absl::ToUnixMillis(session().platform().wall_now()) : 0;
-  const Sender sender = selects_queues_ ? Sender::kShovel : Sender::kApplication;
-  const std::optional<uint64_t> ttl_ms =
-      has_times ? TimeToLive(sections, properties, sender, now_ms) : std::nullopt;
   const uint64_t delay_ms = TimeUntil(due, now_ms).value_or(0);
   if (delay_ms > kDelayMillisecondsMax)
     return reject({Condition::kInvalidField, "x-opt-delivery-time is more than 49 days from now"});
+  const int64_t due_ms = now_ms + static_cast<int64_t>(delay_ms);  // The time to live begins then.
+  const Sender sender = selects_queues_ ? Sender::kShovel : Sender::kApplication;
+  const std::optional<uint64_t> ttl_ms =
+      has_times ? TimeToLive(sections, properties, sender, due_ms) : std::nullopt;
 
   Converters& converters = *session().platform().converters;
   const auto bytes_max =
@@ -247,7 +248,7 @@ bool PublishingLink::Publish(const Delivery& delivery) {
           CheckConversion(sections, properties, converted.properties, bytes_max))
     return reject(*std::move(error));
   amqp10::Envelope::Encode(delivery.message.view(), sections,
-                           ttl_ms ? static_cast<uint64_t>(now_ms) : 0, &converters.envelope);
+                           ttl_ms ? static_cast<uint64_t>(due_ms) : 0, &converters.envelope);
   const Address& route = has_own_route ? own_route : *target_;
   const base::BytesChain body(std::move(converted.body));
   const ClientMessage message{.exchange = route.exchange,

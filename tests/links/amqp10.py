@@ -65,6 +65,19 @@ class PairTest(Amqp10Test):
         self.shovel(self.home.uri, self.far.uri, **TO)
         self.assertIn("expiration", self.get(self.far.default_client, "out").properties)
 
+    def test_the_time_to_live_begins_after_a_delay(self):
+        client = self.home.default_client
+        client.ask("exchange.declare", {"exchange": "later", "type": "x-delayed-message", "arguments": {"x-delayed-type": Value("S", "fanout")}})
+        client.ask("queue.bind", {"queue": "in", "exchange": "later"})
+        for address, name in (("/exchanges/later", "x-delay"), ("/queues/in", "x-opt-delivery-time")):
+            due = int(time.time() * 1000) + 2000
+            delay = 2000 if name == "x-delay" else amqp10.Encoded(b"\x83" + due.to_bytes(8, "big"))
+            sections = ((amqp10.MESSAGE_HEADER, [True, None, 3_600_000]), (amqp10.ANNOTATIONS, {amqp10.Symbol(name): delay}))
+            self.connect(self.home).send(address, b"".join(amqp10.encode(amqp10.Described(*each)) for each in sections) + BARE)
+            received = self.connect(self.home).receive("/queues/in")
+            ttl = dict(amqp10.decode_all(received[:-len(BARE)]))[amqp10.MESSAGE_HEADER][2]
+            self.assertGreater(ttl, 3_600_000 - (time.time() * 1000 - due) - 1000, name)
+
     def test_federation_keeps_the_bytes(self):
         for node in (self.home, self.far):
             self.exchange(node.default_client)

@@ -108,6 +108,18 @@ void WriteFieldValue(char tag, std::string_view raw, Writer* writer) {
   }
 }
 
+// Returns at least 1, because some clients take 0 for no limit.
+uint32_t RemainingTtl(uint32_t ttl, uint64_t waited_ms, const amqp::PropertiesView& properties) {
+  constexpr uint64_t kTransitMsMax = 1000;
+  // The time begins after a delay, which an exchange leaves in the header as a negative number.
+  const auto header = properties.headers().value_or(amqp::TableView()).Find("x-delay");
+  if (const int64_t delay = header ? header->AsInteger().value_or(0) : 0; delay < 0)
+    waited_ms -= std::min(waited_ms, 0 - static_cast<uint64_t>(delay));
+  // The queue has not expired it, so it has counted from a later time, as after a restore.
+  if (waited_ms > ttl + kTransitMsMax) return ttl;
+  return ttl - static_cast<uint32_t>(std::min<uint64_t>(ttl - 1, waited_ms));
+}
+
 void WriteHeaderSection(const amqp::PropertiesView& properties, const FromAmqp091::Options& options,
                         Writer* writer) {
   const FromAmqp091::Delivery* const delivery = options.delivery;
@@ -120,9 +132,8 @@ void WriteHeaderSection(const amqp::PropertiesView& properties, const FromAmqp09
   uint32_t ttl = 0;
   const bool has_ttl = expiration && absl::SimpleAtoi(base::Text(*expiration), &ttl);
   const uint64_t arrived_ms = options.envelope == nullptr ? 0 : options.envelope->arrived_ms;
-  // The rest is at least 1, because some clients take 0 for no limit.
   if (ttl > 0 && arrived_ms > 0 && delivery != nullptr && delivery->now_ms > arrived_ms)
-    ttl -= static_cast<uint32_t>(std::min<uint64_t>(ttl - 1, delivery->now_ms - arrived_ms));
+    ttl = RemainingTtl(ttl, delivery->now_ms - arrived_ms, properties);
   has_ttl ? writer->Uint(ttl) : writer->Null();
   if (delivery != nullptr) {
     writer->Bool(delivery->is_first && !options.has_deaths);
