@@ -108,7 +108,12 @@ void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
 }
 
 void SourceConsumer::Fail(const absl::Status& why) {
-  if (absl::IsNotFound(why)) run_->memory().stream_position.ForgetOffsets();
+  if (absl::IsNotFound(why)) {
+    run_->memory().stream_position.ForgetOffsets();
+    run_->memory().known_queue.clear();
+  }
+  if (absl::IsFailedPrecondition(why) && stream_.has_guessed_offset)
+    run_->memory().known_queue = options_.consumer.queue;
   run_->Fail(why);
 }
 
@@ -323,9 +328,10 @@ void SourceConsumer::Consume() {
 // A queue can have messages from a stream, with their offsets. The link must not take one of them
 // for a message that it has moved. Versions of Warren without sections report no streams.
 void SourceConsumer::OnConsuming() {
+  stream_.has_guessed_offset = false;
   if (!options_.reads_by_offset) return;
   StreamPosition& position = run_->memory().stream_position;
-  if (has_stream_report_ || !KeepsStreamPositions() ||
+  if (stream_.is_reported || !KeepsStreamPositions() ||
       !run_->Supports(End::kSource, broker::kSectionsCapability))
     return position.OnConsuming(run_->WallNow());
   options_.reads_by_offset = false;
@@ -378,6 +384,7 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   if (options_.reads_by_offset && !NoteOffset(message)) return;
+  if (!options_.reads_by_offset && is_probing_) GuessOffset(message);
   ++taken_;
   std::string unmarked;  // A publisher may have set the header. Only a consumer gets sections.
   if ((!gets_sections_ || message.consumer_tag.empty()) && broker::HasSections(message.properties))
@@ -390,6 +397,18 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (CountsReturns() && returns + 2 >= options_.delivery_limit)
     run_->memory().near_limit.Add(message, RiskOf(returns));
   events_.delivered(message);
+}
+
+// If the source is a stream, the consumer that replaces a probe must not begin at the end. Other
+// brokers tell that only by refusing an offset for a queue, which costs one attempt.
+void SourceConsumer::GuessOffset(const client::DeliveryView& message) {
+  if (KeepsStreamPositions() || message.redelivered || options_.is_quorum_queue ||
+      options_.has_siblings || run_->memory().known_queue == options_.consumer.queue)
+    return;
+  const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
+  if (!offset || *offset < 0 || *offset == INT64_MAX) return;
+  options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+  stream_.has_guessed_offset = true;
 }
 
 // The next consumer must continue after this message. Returns false if the link must not move it.
@@ -429,7 +448,7 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
 // Without x-stream-offset, the definition does not say that the source is a stream.
 void SourceConsumer::OnStreamFound() {
   if (!KeepsStreamPositions()) return;
-  has_stream_report_ = true;
+  stream_.is_reported = true;
   run_->memory().known_stream = options_.consumer.queue;
   if (options_.reads_by_offset) return;
   BeginPosition();

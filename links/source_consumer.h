@@ -160,6 +160,7 @@ class SourceConsumer {
   void OnChanged();
   void GetMore();
   void OnDelivery(amqp::client::DeliveryView message);
+  void GuessOffset(const amqp::client::DeliveryView& message);
   bool NoteOffset(const amqp::client::DeliveryView& message);
   void ReportGap(int64_t first, int64_t messages, std::string_view why);
   void OnReport(const amqp::client::ReturnedView& report);
@@ -181,11 +182,16 @@ class SourceConsumer {
   bool began_sharing_ = false;  // Such a consumer is replaced, so that a later run can evict it.
   bool must_renew_ = false;
   bool gets_sections_ = false;
-  bool has_stream_report_ = false;  // The source has reported that the queue is a stream.
   bool is_queue_kept_ = false;
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
+
+  struct Stream {  // What this attempt knows about the type of the source.
+    bool is_reported = false;
+    bool has_guessed_offset = false;  // Until the source has accepted it.
+  };
+  Stream stream_;
 
   struct Look {  // Asks the queue whether deliveries are on their way.
     bool is_pending = false;
