@@ -50,7 +50,9 @@ void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
   const amqp::Value start = StartOf(offset);
   const uint64_t hash = HashOf(stream, offset);
   *this = StreamPosition(hash == state_.stream ? state()
-                                               : State{.stream = hash, .period = state_.period});
+                                               : State{.stream = hash,
+                                                       .period = state_.period,
+                                                       .shares_identity = state_.shares_identity});
   start_ = start;
   state_.depends_on_time = start.AsString() != nullptr && start != amqp::Value("first");
 }
@@ -116,7 +118,7 @@ std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
 
 StreamPosition::LatestStart StreamPosition::FindLatestStart() const {
   LatestStart latest;
-  if (!state_.may_be_restored) return latest;
+  if (!state_.may_be_restored && !state_.shares_identity) return latest;
   if (state_.read_until) latest.time = TimeValue(*state_.read_until);
   if (const auto next = state_.known ? NextOffset(*state_.known) : state_.forgotten) {
     latest.offset = amqp::Value(*next);

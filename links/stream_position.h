@@ -48,6 +48,8 @@ class StreamPosition {
     std::optional<int64_t> read_until{};
     std::optional<int64_t> forgotten{};  // The next offset before ForgetOffsets().
     bool may_be_restored = false;        // See OnRestart(). Until the next delivery.
+    // A failover has not changed `period`. So the source's position can always be too late.
+    bool shares_identity = false;
     friend bool operator==(const State&, const State&) = default;
   };
   StreamPosition() = default;

@@ -138,6 +138,14 @@ TEST(StreamPositionTest, ARestartRepeatsLittleAlsoAfterTheOffsetsWereForgotten) 
   EXPECT_EQ(position.FindLatestStart().time, amqp::Value(amqp::Timestamp{1501}));
 }
 
+TEST(StreamPositionTest, ALinkThatSharesItsIdentityNeverTrustsALaterPosition) {
+  StreamPosition position(StreamPosition::State{.shares_identity = true});
+  position.Begin("log", nullptr);
+  position.OnDelivered(1, At(40), kFirstConsume);
+  position.Begin("log", nullptr);
+  EXPECT_EQ(position.FindLatestStart().offset, amqp::Value(int64_t{40}));
+}
+
 TEST(StreamPositionTest, AnotherStreamHasNoPosition) {
   StreamPosition position;
   position.Begin("log", nullptr);

@@ -129,6 +129,7 @@ std::string StoredPositions::Encode(const Record& record) {
   if (state.read_until) fields["read_until"] = std::max<int64_t>(*state.read_until, 0);
   if (state.forgotten) fields["forgotten"] = *state.forgotten;
   if (state.may_be_restored) fields["may_be_restored"] = true;
+  if (state.shares_identity) fields["shares_identity"] = true;
   if (state.period != 0) fields["period"] = state.period;
   if (state.may_be_new) fields["may_be_new"] = true;
   if (state.is_rewound) fields["is_rewound"] = true;
@@ -171,7 +172,8 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                           .period = hash("period"),
                           .read_until = number("read_until"),
                           .forgotten = number("forgotten"),
-                          .may_be_restored = fields.contains("may_be_restored")}};
+                          .may_be_restored = fields.contains("may_be_restored"),
+                          .shares_identity = fields.contains("shares_identity")}};
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
@@ -340,6 +342,7 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   // Only the source knows its position. With another identity, the link would begin at the end.
   const bool lacks_start = state.depends_on_time && !state.since && !state.known;
   if (has_failed_over && !lacks_start) state.period = epoch_;
+  if (has_failed_over) state.shares_identity = lacks_start;
   StreamPosition position(state);
   // Without a message of its own, a rewound link would begin again where its definition says.
   const bool may_trust_source =
