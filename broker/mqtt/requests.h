@@ -53,6 +53,7 @@ struct Claimed {
   Past past = Past::kNone;
   Doubt doubt = Doubt::kNone;
   std::vector<Part> parts = {};
+  std::vector<std::string> will_topics = {};  // Of earlier connections. See Store::AwaitWills().
 };
 
 struct Farewell {

@@ -103,7 +103,8 @@ absl::Status Retained::Put(const base::Bytes& message, Table::Change* change) co
   return absl::OkStatus();
 }
 
-Page Retained::Read(Scan scan) const {
+Page Retained::Read(Scan scan, uint64_t* steps) const {
+  constexpr uint64_t kStepsPerRow = 10;
   const Table::Rows& rows = context_.table.rows();
   const std::string prefix = RowKey(kRetainedRow, PrefixOf(scan.filter));
   const std::string after = RowKey(kRetainedRow, scan.after);
@@ -116,6 +117,7 @@ Page Retained::Read(Scan scan) const {
        ++row) {
     const std::string_view topic = row->key().substr(1);
     bytes += topic.size();
+    *steps += kStepsPerRow + std::min(topic.size(), scan.filter.size());
     if (row->version() <= scan.version && (scan.filter.empty() || Matches(scan.filter, topic)) &&
         !IsExpired(*row))
       bytes += page.messages.emplace_back(row->value()).size();

@@ -30,7 +30,7 @@ class Retained {
   bool IsSuperseded(const base::Bytes& message, uint64_t version) const;
   // Stores the last of these messages for each topic that has not changed after `version`.
   void PutLate(const std::vector<base::Bytes>& messages, uint64_t version) const;
-  Page Read(Scan scan) const;
+  Page Read(Scan scan, uint64_t* steps) const;  // Adds its work to `steps`; see kRouteStepsMax.
 
   void OnChanged(const Table::Row* before, const Table::Row* after);
   void Tick();  // Deletes some of the expired messages.

@@ -136,6 +136,7 @@ void Sessions::OnTaken(uint64_t connection, uint64_t version, Claimed claimed,
                              .value = std::string(reader.rest()),
                              .stamp = VhostContext::StampOf(series, row->version())});
   }
+  claimed.will_topics = wills_.TopicsOf(local.claim.client_id);
   wills_.PublishBeforeClient(local.claim.client_id,
                              [claimed = std::move(claimed), done = std::move(done)]() mutable {
                                done(std::move(claimed));

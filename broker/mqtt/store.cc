@@ -7,6 +7,7 @@
 #include "broker/mqtt/retained.h"
 #include "broker/mqtt/sessions.h"
 #include "broker/mqtt/wills.h"
+#include "broker/publishing/message_router.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/catalog/records/mqtt_names.h"
 #include "replication/protocol/versions.h"
@@ -57,6 +58,7 @@ class Store::Vhost final : private Table::Listener {
   Table& table() { return table_; }
   Retained& retained() { return retained_; }
   Sessions& sessions() { return sessions_; }
+  Wills& wills() { return wills_; }
 
   void Tick(const Topology& topology, const Duties& duties) {
     const QueuePointer* const stream = FindState(topology, context_.vhost);
@@ -262,9 +264,36 @@ void Store::CatchUp(std::string vhost, AnswerFn<uint64_t> done) {
 }
 
 void Store::Read(std::string vhost, Scan scan, AnswerFn<Page> done) {
+  platform_->post(
+      [this, vhost = std::move(vhost), scan = std::move(scan), done = std::move(done)]() mutable {
+        ReadInTurn(vhost, std::move(scan), std::move(done));
+      });
+}
+
+// The scans of all connections of a vhost count as its routing on this shard.
+void Store::ReadInTurn(const std::string& vhost, Scan scan, AnswerFn<Page> done) {
+  WhenReady(vhost, IfMissing::kFail,
+            [this, vhost, scan = std::move(scan),
+             done = std::move(done)](const absl::StatusOr<Vhost*>& state) mutable {
+              if (!state.ok()) return done(state.status());
+              VhostTurns& turns = platform_->router->turns().routing;
+              if (turns.MustWait(vhost)) {
+                return turns.Wait(
+                    vhost, [this, vhost, scan = std::move(scan), done = std::move(done)]() mutable {
+                      ReadInTurn(vhost, std::move(scan), std::move(done));
+                    });
+              }
+              uint64_t steps = 0;
+              done((*state)->retained().Read(std::move(scan), &steps));
+              turns.Count(vhost, steps);
+            });
+}
+
+void Store::AwaitWills(std::string vhost, std::string client_id, AnswerFn<Done> done) {
   Run(std::move(vhost), std::move(done),
-      [scan = std::move(scan)](Vhost& state, AnswerFn<Page> answer) mutable {
-        answer(state.retained().Read(std::move(scan)));
+      [client_id = std::move(client_id)](Vhost& state, AnswerFn<Done> answer) {
+        state.wills().AwaitOutcomes(client_id,
+                                    [answer = std::move(answer)]() mutable { answer(Done()); });
       });
 }
 

@@ -42,6 +42,8 @@ class Store {
   void SetPart(std::string vhost, uint64_t connection, std::string name,
                std::optional<std::string> value, AnswerFn<queue::ProducerStamp> done);
   void Retain(std::string vhost, uint64_t connection, base::Bytes message, AnswerFn<Done> done);
+  // Waits until the queues have stored or refused the wills that Take() has found.
+  void AwaitWills(std::string vhost, std::string client_id, AnswerFn<Done> done);
   // Waits for all changes that were complete before this call. Returns the version for a Scan.
   void CatchUp(std::string vhost, AnswerFn<uint64_t> done);
   void Read(std::string vhost, Scan scan, AnswerFn<Page> done);  // An empty filter matches all.
@@ -60,6 +62,7 @@ class Store {
   void Run(std::string vhost, AnswerFn<Result> done, Fn fn,
            IfMissing if_missing = IfMissing::kFail);
   void WhenReady(const std::string& vhost, IfMissing if_missing, Task task);
+  void ReadInTurn(const std::string& vhost, Scan scan, AnswerFn<Page> done);
   absl::Status Open(const std::string& vhost, IfMissing if_missing);
   void Declare(const std::string& vhost);
   void RunWaiting(const std::string& vhost, const absl::StatusOr<Vhost*>& result);

@@ -36,6 +36,9 @@ class Wills::Sending final : private QueuePublisher {
     has_client_ = true;
     if (!is_finished_) waiters_.push_back(std::move(waiter));
   }
+  void AwaitOutcome(std::shared_ptr<void> waiter) {
+    if (!is_finished_) patient_waiters_.push_back(std::move(waiter));
+  }
   void Tick() {
     if (context_.platform.now() - begun_ >= absl::Seconds(1)) waiters_.clear();
     if (is_writing_ || unanswered_ > 0 || failed_.empty()) return;
@@ -205,6 +208,7 @@ class Wills::Sending final : private QueuePublisher {
   void Finish() {
     is_finished_ = true;
     waiters_.clear();
+    patient_waiters_.clear();
     waiting_.node = context_.platform.node;
     waiting_.queues.clear();
     for (const Copy& copy : failed_) waiting_.queues.push_back(copy.to->queue()->name);
@@ -251,6 +255,7 @@ class Wills::Sending final : private QueuePublisher {
   bool is_finished_ = false;
   bool is_writing_ = false;
   std::vector<std::shared_ptr<void>> waiters_;  // Each continues when no will holds it.
+  std::vector<std::shared_ptr<void>> patient_waiters_;
   Lifetime lifetime_;
 };
 
@@ -287,6 +292,28 @@ void Wills::Publish(std::string_view client_id) { StartAll(client_id); }
 void Wills::PublishBeforeClient(std::string_view client_id, base::Callback<void()> done) {
   const std::shared_ptr<void> waiter(nullptr, [done = std::move(done)](void*) mutable { done(); });
   for (Sending* const each : StartAll(client_id)) each->Await(waiter);
+}
+
+std::vector<std::string> Wills::TopicsOf(std::string_view client_id) const {
+  std::vector<std::string> topics;
+  const std::string prefix = RowPrefix(kWillRow, client_id);
+  const Table::Rows& rows = context_.table.rows();
+  for (auto row = rows.lower_bound(std::string_view(prefix));
+       row != rows.end() && row->key().starts_with(prefix); ++row) {
+    const absl::StatusOr<Message> message =
+        Message::Parse(DueWill::Decode(row->value()).will.message);
+    if (const auto envelope = message.ok() ? Envelope::Of(message->head()) : std::nullopt)
+      topics.emplace_back(envelope->topic);
+  }
+  return topics;
+}
+
+void Wills::AwaitOutcomes(std::string_view client_id, base::Callback<void()> done) {
+  const std::shared_ptr<void> waiter(nullptr, [done = std::move(done)](void*) mutable { done(); });
+  const std::string prefix = RowPrefix(kWillRow, client_id);
+  for (auto each = sending_.lower_bound(prefix);
+       each != sending_.end() && each->first.starts_with(prefix); ++each)
+    each->second->AwaitOutcome(waiter);
 }
 
 void Wills::ResumeWaiting() {

@@ -32,6 +32,10 @@ class Wills {
   // For a client that has returned: its wills are refused instead of waiting. Calls `done` when
   // they are stored, or when a slow queue has delayed them for a second; possibly during this call.
   void PublishBeforeClient(std::string_view client_id, base::Callback<void()> done);
+  std::vector<std::string> TopicsOf(std::string_view client_id) const;  // Of its due wills.
+  // Calls `done` when the queues have answered the wills that are on their way; possibly during
+  // this call.
+  void AwaitOutcomes(std::string_view client_id, base::Callback<void()> done);
   void Tick();
 
  private:

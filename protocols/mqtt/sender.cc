@@ -18,6 +18,8 @@ namespace {
 
 constexpr char kReceivedPart = 'o';
 constexpr uint16_t kIdsOfOwnQueue = 32'767;
+constexpr uint64_t kHeadBytesPerStep = 8;  // Of the topic and the properties.
+constexpr size_t kAliasedBytesMax = 255;
 
 std::string ReceivedName(uint16_t id) {
   std::string name(1, kReceivedPart);
@@ -84,17 +86,26 @@ void Sender::Deliver(const Deliveries& deliveries) {
   const bool is_own = !no_ack && queue->name.ends_with("qos1");
   uint64_t tag = deliveries.first.value();
   for (const replication::DeliveredMessage& each : deliveries.messages) {
-    (no_ack ? unacknowledged_ : acknowledged_)
-        .PushBack({.content = each.content,
-                   .tag = no_ack ? 0 : tag++,
-                   .key = is_own ? each.key.value() : 0,
-                   .is_redelivered = is_own && each.acquired > 0,
-                   .queue = queue});
+    Push(no_ack ? &unacknowledged_ : &acknowledged_, {.content = each.content,
+                                                      .tag = no_ack ? 0 : tag++,
+                                                      .key = is_own ? each.key.value() : 0,
+                                                      .is_redelivered = is_own && each.acquired > 0,
+                                                      .queue = queue});
   }
   session_.FlushLater();
 }
 
+void Sender::Push(base::Ring<Outgoing>* line, Outgoing outgoing) {
+  held_bytes_ += sizeof(Outgoing) + outgoing.content.size();
+  line->PushBack(std::move(outgoing));
+}
+
 void Sender::Flush() {
+  SendAll();
+  memory_.Set(held_bytes_);
+}
+
+void Sender::SendAll() {
   if (is_held_ || is_reading_ || !SendFrom(&retained_)) return;
   const bool has_sent_all = SendFrom(&unacknowledged_);  // First, because of KeepRelayed().
   SendFrom(&acknowledged_);
@@ -109,7 +120,7 @@ bool Sender::TakeRelayed() {
   std::optional<base::Bytes> content = relay == nullptr ? std::nullopt : relay->Read();
   if (!content) return false;
   session_.NoteDelivered(*relay->queue(), *content);
-  unacknowledged_.PushBack({.content = *std::move(content), .queue = relay->queue()});
+  Push(&unacknowledged_, {.content = *std::move(content), .queue = relay->queue()});
   return true;
 }
 
@@ -124,20 +135,22 @@ void Sender::SendRelayed() {
 // A client that does not read must not collect one backlog after the other.
 void Sender::KeepRelayed() {
   if (!unacknowledged_.empty()) return;
-  while (TakeRelayed()) {
-  }
+  const VhostQuota* const quota = memory_.quota();
+  while ((quota == nullptr || quota->HasSpareMemory()) && TakeRelayed()) memory_.Set(held_bytes_);
 }
 
 // Returns whether it has sent all.
 bool Sender::SendFrom(base::Ring<Outgoing>* line) {
-  while (!line->empty() && !is_stopped_ && HasTurn() && Send(line)) line->PopFront();
+  while (!line->empty() && !is_stopped_ && HasTurn() && Send(line)) {
+    held_bytes_ -= sizeof(Outgoing) + line->front().content.size();
+    line->PopFront();
+  }
   return line->empty();
 }
 
-// Comparing a message with many filters counts as routing, so it leaves time for other vhosts.
+// Many filters, long topics and large properties count as routing, to leave time for other vhosts.
 bool Sender::HasTurn() {
-  constexpr size_t kFewFilters = 4;
-  if (awaits_turn_ || session_.subscriptions().all().size() <= kFewFilters) return !awaits_turn_;
+  if (awaits_turn_) return false;
   VhostTurns& turns = session_.connection().platform().router->turns().routing;
   if (!turns.MustWait(session_.connection().vhost())) return true;
   awaits_turn_ = true;
@@ -149,15 +162,12 @@ bool Sender::HasTurn() {
   return false;
 }
 
-std::optional<Selection> Sender::Select(const cluster::Queue& queue, const Received& message) {
-  std::optional<Selection> selection =
-      session_.subscriptions().Select(SourceOf(queue), message, session_.publisher_hash(), &steps_);
-  if (steps_ >= VhostTurns::kSlowSteps) {
-    const Connection& connection = session_.connection();
-    connection.platform().router->turns().routing.Count(connection.vhost(),
-                                                        std::exchange(steps_, 0));
-  }
-  return selection;
+void Sender::CountSteps(uint64_t steps) {
+  constexpr uint64_t kUsualStepsMax = 64;  // The rest of a delivery takes longer.
+  if (steps > kUsualStepsMax) steps_ += steps;
+  if (steps_ < VhostTurns::kSlowSteps) return;
+  const Connection& connection = session_.connection();
+  connection.platform().router->turns().routing.Count(connection.vhost(), std::exchange(steps_, 0));
 }
 
 void Sender::CheckAccess(base::Ring<Outgoing>* line, std::string key) {
@@ -183,7 +193,11 @@ bool Sender::Send(base::Ring<Outgoing>* line) {
   const bool was_begun = id != 0 && !unanswered_.empty() && WasBegun(outgoing, *message, id);
   const Received received = Received::From(*message);
   Outgoing chosen = outgoing;
-  if (!chosen.selection) chosen.selection = Select(*outgoing.queue, received);
+  uint64_t steps = (outgoing.content.size() - message->body().size()) / kHeadBytesPerStep;
+  if (!chosen.selection)
+    chosen.selection = session_.subscriptions().Select(SourceOf(*outgoing.queue), received,
+                                                       session_.publisher_hash(), &steps);
+  CountSteps(steps);
   // A slash in a key of another protocol can match a binding whose permission does not cover it.
   const bool has_slash =
       !received.publisher && absl::StrContains(base::Text(message->routing_key()), '/');
@@ -289,7 +303,8 @@ bool Sender::Write(const Outgoing& outgoing, const Message& message, const std::
   }
   const auto known = aliases_.find(topic);
   const bool has_alias = known != aliases_.end();
-  const bool gets_alias = !has_alias && aliases_.size() < terms.topic_aliases;
+  const bool gets_alias =
+      !has_alias && aliases_.size() < terms.topic_aliases && topic.size() <= kAliasedBytesMax;
   const auto alias = static_cast<uint16_t>(has_alias ? known->second : aliases_.size() + 1);
   if (has_alias || gets_alias) PutNumber(PropertyId::kTopicAlias, alias, &properties);
   const bool is_repeated = outgoing.is_redelivered && selection.qos > 0;
@@ -300,7 +315,7 @@ bool Sender::Write(const Outgoing& outgoing, const Message& message, const std::
   if (selection.qos > 0) packet.Short(id);
   packet.WithProperties(terms.version, properties);
   if (packet.SizeWith(message.body().size()) <= terms.packet_bytes_max) {
-    if (gets_alias) aliases_.emplace(topic, alias);
+    if (gets_alias) held_bytes_ += aliases_.emplace(topic, alias).first->first.size();
     const bool awaits_store = selection.qos == 2 && session_.is_stored();
     if (awaits_store || !unwritten_.empty()) {
       unwritten_.push_back({std::move(packet), message.body(), awaits_store});
@@ -424,8 +439,7 @@ void Sender::ReadRetained() {
         Selection selection{.qos = request.options.qos, .retains = true};
         if (request.options.id != 0) selection.ids = {request.options.id};
         for (base::Bytes& each : page.messages) {
-          if (is_subscribed)
-            retained_.PushBack({.content = std::move(each), .selection = selection});
+          if (is_subscribed) Push(&retained_, {.content = std::move(each), .selection = selection});
         }
         if (page.next && is_subscribed) {
           request.scan = *std::move(page.next);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/container/btree_map.h"
 
@@ -37,7 +38,8 @@ class Sender {
     Scan scan = {};
     SubscriptionOptions options = {};
   };
-  explicit Sender(MqttSession* session) : session_(*session) {}
+  Sender(MqttSession* session, QuotaCharge memory)
+      : session_(*session), memory_(std::move(memory)) {}
 
   void Resume(const Part& part);  // Ignores the parts of others.
   void Start();                   // Call after CONNACK.
@@ -79,11 +81,13 @@ class Sender {
     bool awaits_store = false;
   };
 
+  void Push(base::Ring<Outgoing>* line, Outgoing outgoing);
+  void SendAll();
   bool TakeRelayed();
   void SendRelayed();
   bool SendFrom(base::Ring<Outgoing>* line);
   bool HasTurn();
-  std::optional<Selection> Select(const cluster::Queue& queue, const Received& message);
+  void CountSteps(uint64_t steps);
   bool Send(base::Ring<Outgoing>* line);
   void CheckAccess(base::Ring<Outgoing>* line, std::string key);
   static bool FollowsRepetitions(const Outgoing& outgoing, const Message& message);
@@ -111,7 +115,9 @@ class Sender {
   std::map<uint16_t, uint64_t> unanswered_;
   std::list<Unwritten> unwritten_;  // The first one awaits the store.
   std::map<std::string, uint16_t, std::less<>> aliases_;
-  uint64_t steps_ = 0;  // Of Select(), until the vhost is charged for them.
+  uint64_t held_bytes_ = 0;  // In the three lines and the aliases.
+  QuotaCharge memory_;       // For those that are left after a flush.
+  uint64_t steps_ = 0;       // Until the vhost is charged for them.
   uint16_t last_free_id_ = 0;
   bool awaits_turn_ = false;
   bool is_held_ = true;

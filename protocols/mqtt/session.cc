@@ -6,6 +6,7 @@
 
 #include "broker/access/authenticator.h"
 #include "broker/messages/mqtt_topic.h"
+#include "broker/publishing/message_router.h"
 #include "broker/routing/stable_hash.h"
 #include "protocols/refused_messages.h"
 
@@ -74,6 +75,7 @@ void MqttSession::Open(const std::optional<Publish>& will) {
 // Loads the subscriptions of the earlier session, and checks that this user may take it over.
 void MqttSession::Inspect(base::Callback<void()> then) {
   subscriptions_ = Subscriptions();
+  ChargeSubscriptions();
   LoadSubscriptions(
       connection_.terms().is_clean ? kQueuesOfSession : 0,
       [this, then = std::move(then)]() mutable {
@@ -101,21 +103,43 @@ void MqttSession::LoadSubscriptions(uint8_t qos, base::Callback<void()> then) {
   if (FindQueue(like.destination) == nullptr) return LoadSubscriptions(qos + 1, std::move(then));
   connection_.platform().directory->FindBindings(
       std::move(like), Guard([this, qos, then = std::move(then)](
-                                 const DirectoryResult<Directory::Bindings>& found) mutable {
+                                 DirectoryResult<Directory::Bindings> found) mutable {
         if (const Refusal refusal = RefusalOf(found)) return connection_.Fail(*refusal);
-        for (const auto& binding : std::get<Directory::Bindings>(found)) {
-          std::optional<Subscription> loaded =
-              Subscription::FromBinding(*binding, connection_.client_id());
-          if (!loaded || binding->source != connection_.mqtt_config().exchange ||
-              !subscriptions_.HasRoomFor(*loaded))
-            continue;
-          if (const Subscription* const twin = subscriptions_.Find(loaded->name))
-            loaded->bindings.insert(loaded->bindings.end(), twin->bindings.begin(),
-                                    twin->bindings.end());
-          subscriptions_.Put(*std::move(loaded));
-        }
-        LoadSubscriptions(qos + 1, std::move(then));
+        LoadInTurn(std::get<Directory::Bindings>(std::move(found)),
+                   [this, qos, then = std::move(then)]() mutable {
+                     LoadSubscriptions(qos + 1, std::move(then));
+                   });
       }));
+}
+
+// Any number of connections can ask for a large session, before one of them owns it.
+void MqttSession::LoadInTurn(Directory::Bindings bindings, base::Callback<void()> then) {
+  VhostTurns& turns = connection_.platform().router->turns().routing;
+  if (turns.MustWait(connection_.vhost())) {
+    return turns.Wait(connection_.vhost(), Guard([this, bindings = std::move(bindings),
+                                                  then = std::move(then)]() mutable {
+                        LoadInTurn(std::move(bindings), std::move(then));
+                      }));
+  }
+  for (const auto& binding : bindings) {
+    std::optional<Subscription> loaded =
+        Subscription::FromBinding(*binding, connection_.client_id());
+    if (!loaded || binding->source != connection_.mqtt_config().exchange ||
+        !subscriptions_.HasRoomFor(*loaded))
+      continue;
+    if (const Subscription* const twin = subscriptions_.Find(loaded->name))
+      loaded->bindings.insert(loaded->bindings.end(), twin->bindings.begin(), twin->bindings.end());
+    subscriptions_.Put(*std::move(loaded));
+  }
+  turns.Count(connection_.vhost(), subscriptions_.bytes());
+  ChargeSubscriptions();
+  constexpr uint64_t kSmallSessionBytes = 64 << 10;  // It resumes even then, to empty its queues.
+  VhostQuota* const quota = memory_.quota();
+  if (subscriptions_.bytes() <= kSmallSessionBytes || quota == nullptr || quota->AdmitsMemory(0))
+    return then();
+  subscriptions_ = Subscriptions();
+  ChargeSubscriptions();
+  connection_.Fail(Error{Reason::kQuotaExceeded, quota->WhyStopped(Quota::kMemoryBytes)});
 }
 
 QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {
@@ -144,6 +168,7 @@ void MqttSession::Take(std::optional<Will> will) {
 
 // The earlier connection may have subscribed since the first inspection.
 void MqttSession::OnTaken(Claimed claimed) {
+  will_topics_ = std::move(claimed.will_topics);
   Inspect([this, claimed = std::move(claimed)] {
     const auto is_stored_queue = [this](uint8_t qos) {
       const QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
@@ -189,7 +214,6 @@ void MqttSession::Resume(std::vector<Part> parts) {
         SetPart(part.name, std::nullopt, nullptr);
       }
     }
-    ChargeSubscriptions();
     ResumeQueues(0, std::move(shared));
   });
 }
@@ -208,6 +232,7 @@ void MqttSession::DeleteOldQueues(uint8_t qos) {
   connection_.OnOpeningStep();
   if (qos == kQueuesOfSession) {
     subscriptions_ = Subscriptions();
+    ChargeSubscriptions();
     farewell_.sends_will = true;
     connection_.Accept(/*has_session=*/false);
     return sender_.Start();
@@ -279,6 +304,39 @@ void MqttSession::OnAcknowledgement(Type type, const Acknowledgement& packet) {
   type == Type::kPubrel ? receiver_.OnRelease(packet.id) : sender_.OnAcknowledgement(type, packet);
 }
 
+std::optional<Error> MqttSession::ResolveAlias(Publish* packet) {
+  constexpr size_t kFreeBytes = 255;
+  const std::optional<uint32_t> alias = packet->properties.Number(PropertyId::kTopicAlias);
+  if (!alias) return std::nullopt;
+  if (*alias == 0 || *alias > connection_.mqtt_config().topic_aliases_max)
+    return Error{Reason::kInvalidTopicAlias,
+                 absl::StrCat("topic alias ", *alias, " is out of range")};
+  aliases_.resize(std::max<size_t>(aliases_.size(), *alias));
+  std::string& topic = aliases_[*alias - 1];
+  if (!packet->topic.empty()) {
+    if (packet->topic.size() > std::max(topic.size(), kFreeBytes) && memory_.quota() != nullptr &&
+        !memory_.quota()->AdmitsMemory(packet->topic.size()))
+      return Error{Reason::kQuotaExceeded, memory_.quota()->WhyStopped(Quota::kMemoryBytes)};
+    memory_.Set(memory_.bytes() - topic.size() + packet->topic.size());
+    std::string(packet->topic).swap(topic);  // Frees a longer one.
+  }
+  packet->topic = topic;
+  if (!topic.empty()) return std::nullopt;
+  return Error{Reason::kProtocolError, absl::StrCat("topic alias ", *alias, " is unknown")};
+}
+
+// A slow queue may not have stored the will yet. The client's "online" must not overtake it.
+void MqttSession::PublishAfterWills(uint8_t first, const base::Bytes& body) {
+  will_topics_ = {};
+  is_busy_ = true;
+  store().AwaitWills(connection_.vhost(), std::string(connection_.client_id()),
+                     WhenStored<Done>([this, first, body](Done) {
+                       is_busy_ = is_disconnecting_;
+                       OnPublish(first, body);
+                       connection_.Resume();
+                     }));
+}
+
 void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
   const auto refuse = [this](const Error& error) {
     RecordRefused(connection_, 1, error.text);
@@ -287,17 +345,11 @@ void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
   Decoded<Publish> decoded = DecodePublish(first, body.view(), connection_.terms().version);
   if (const auto* const error = std::get_if<Error>(&decoded)) return refuse(*error);
   auto& packet = std::get<Publish>(decoded);
-  connection_.CountParsing(body.size() - packet.payload.size());
-  if (const std::optional<uint32_t> alias = packet.properties.Number(PropertyId::kTopicAlias)) {
-    if (*alias == 0 || *alias > connection_.mqtt_config().topic_aliases_max)
-      return refuse(
-          {Reason::kInvalidTopicAlias, absl::StrCat("topic alias ", *alias, " is out of range")});
-    aliases_.resize(std::max<size_t>(aliases_.size(), *alias));
-    if (!packet.topic.empty()) aliases_[*alias - 1] = packet.topic;
-    packet.topic = aliases_[*alias - 1];
-    if (packet.topic.empty())
-      return refuse({Reason::kProtocolError, absl::StrCat("topic alias ", *alias, " is unknown")});
-  }
+  const bool has_topic = !packet.topic.empty();
+  if (const std::optional<Error> error = ResolveAlias(&packet)) return refuse(*error);
+  connection_.CountParsing(body.size() - packet.payload.size() +
+                           (has_topic ? 0 : packet.topic.size()));
+  if (std::ranges::count(will_topics_, packet.topic) > 0) return PublishAfterWills(first, body);
   if (packet.payload.size() > connection_.config().message_bytes_max)
     return refuse({Reason::kTooLarge, "the message is larger than max_message_size"});
   Published message = Published::From(packet, body.Slice(body.size() - packet.payload.size()),

@@ -73,6 +73,7 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   // session.cc
   void Inspect(base::Callback<void()> then);
   void LoadSubscriptions(uint8_t qos, base::Callback<void()> then);
+  void LoadInTurn(Directory::Bindings bindings, base::Callback<void()> then);
   QueueAccess::Needs NeedsOfSubscriptions() const;
   void Take(std::optional<Will> will);
   void OnTaken(Claimed claimed);
@@ -80,6 +81,8 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void CheckQueue(const Part& part);
   void DeleteOldQueues(uint8_t qos);
   void ResumeQueues(uint8_t qos, std::vector<Subscription> shared);
+  std::optional<Error> ResolveAlias(Publish* packet);
+  void PublishAfterWills(uint8_t first, const base::Bytes& body);
   void OnPublish(uint8_t first, const base::Bytes& body);
   void OnAcknowledgement(Type type, const Acknowledgement& packet);
   void OnDisconnect(const Acknowledgement& packet);
@@ -111,7 +114,7 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void Remove(const Subscription& subscription, Step done);
   void RemoveBindings(std::string key, std::vector<cluster::Binding> bindings, Step done);
   void LeaveShare(const std::string& queue, Step done);
-  void ChargeSubscriptions();
+  void ChargeSubscriptions();  // Requires: the client has no aliases yet.
 
   void Deliver(const Deliveries& deliveries) override { sender_.Deliver(deliveries); }
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
@@ -130,13 +133,14 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   Connection& connection_;
   const uint64_t publisher_hash_;
   Subscriptions subscriptions_;
-  QuotaCharge memory_;
+  QuotaCharge memory_;  // For the subscriptions and the aliases.
   Receiver receiver_{this};
-  Sender sender_{this};
+  Sender sender_{this, ChargeMemory(connection_.quota())};
   std::unique_ptr<RelayReader> relay_;
   std::unique_ptr<Request> request_;
-  std::vector<std::string> aliases_;  // The topics of the client's aliases, from 1 on.
-  std::string will_key_;              // Empty: no will.
+  std::vector<std::string> aliases_;      // The topics of the client's aliases, from 1 on.
+  std::string will_key_;                  // Empty: no will.
+  std::vector<std::string> will_topics_;  // Until it publishes to one; see Claimed.
   Farewell farewell_{.sends_will = false};
   std::vector<std::string>
       lost_parts_;  // Of deleted queues and refused shares, until the client knows.

@@ -107,7 +107,8 @@ void MqttSession::Subscribe(const FilterList::Entry& entry) {
     return RefuseFilter(
         amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
                      absl::StrCat("a session may have ", Subscriptions::kWithWildcardsMax,
-                                  " filters with wildcards")));
+                                  " filters with wildcards, and ", Subscriptions::kBytesMax,
+                                  " bytes of filters")));
   }
   if (Refusal refusal =
           connection_.AdmitMemory(MemoryOf(*added), amqp::ReplyCode::kPreconditionFailed))

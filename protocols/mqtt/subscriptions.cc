@@ -30,6 +30,8 @@ SubscriptionOptions OptionsFrom(const amqp::Table& table) {
           .id = static_cast<uint32_t>(number("id", kSubscriptionIdMax))};
 }
 
+size_t BytesOf(const Subscription& subscription) { return 64 + subscription.name.size(); }
+
 // A comparison ends at the last level of the filter, but searches long levels of the key.
 uint64_t StepsPerFilter(const std::vector<std::string>& keys) {
   constexpr ptrdiff_t kLevelsMax = 255;
@@ -122,7 +124,8 @@ const Subscription* Subscriptions::Find(std::string_view name) const {
 }
 
 bool Subscriptions::HasRoomFor(const Subscription& added) const {
-  return by_key_.count(IndexKeyOf(added)) < kWithWildcardsMax || all_.contains(added.name);
+  return all_.contains(added.name) || (by_key_.count(IndexKeyOf(added)) < kWithWildcardsMax &&
+                                       bytes_ + BytesOf(added) <= kBytesMax);
 }
 
 void Subscriptions::Put(Subscription subscription) {
@@ -130,6 +133,7 @@ void Subscriptions::Put(Subscription subscription) {
   std::string name = subscription.name;
   const Subscription& added = all_.emplace(std::move(name), std::move(subscription)).first->second;
   by_key_.emplace(IndexKeyOf(added), &added);
+  bytes_ += BytesOf(added);
 }
 
 void Subscriptions::Erase(std::string_view name) {
@@ -138,6 +142,7 @@ void Subscriptions::Erase(std::string_view name) {
   auto entry = by_key_.lower_bound(IndexKeyOf(found->second));
   while (entry->second != &found->second) ++entry;
   by_key_.erase(entry);
+  bytes_ -= BytesOf(found->second);
   all_.erase(found);
 }
 
@@ -173,7 +178,7 @@ std::optional<Selection> Subscriptions::Select(std::string_view queue, const Rec
   };
   compare_with("");
   for (const std::string& key : keys) compare_with(key);
-  if (compared > 1) *steps += compared * StepsPerFilter(keys);
+  *steps += compared * StepsPerFilter(keys);
   if (is_also_relayed) return std::nullopt;
   return is_explained ? selection
                       : Selection{.qos = std::min<uint8_t>(message.qos, 1), .is_explained = false};

@@ -53,11 +53,13 @@ struct Selection {
 class Subscriptions {
  public:
   static constexpr size_t kWithWildcardsMax = 1000;  // Each message is compared with them.
+  static constexpr size_t kBytesMax = 4 << 20;       // They are loaded and checked in one turn.
 
   const Subscription* Find(std::string_view name) const;  // Returns null if there is none.
   bool HasRoomFor(const Subscription& added) const;
   void Put(Subscription subscription);  // Replaces the one with the same name.
   void Erase(std::string_view name);
+  size_t bytes() const { return bytes_; }  // Of their names, and 64 for each.
   const std::map<std::string, Subscription, std::less<>>& all() const { return all_; }
 
   // Returns nullopt if the bindings that have led the message into `queue` were too wide, or have
@@ -73,6 +75,7 @@ class Subscriptions {
   std::map<std::string, Subscription, std::less<>> all_;
   // By their binding keys; those with wildcards by the empty key.
   std::multimap<std::string_view, const Subscription*> by_key_;
+  size_t bytes_ = 0;
 };
 
 }  // namespace warren::broker::mqtt

@@ -1,5 +1,6 @@
 """MQTT while nodes and sites fail."""
 
+import concurrent.futures
 import itertools
 import os
 import select
@@ -18,7 +19,7 @@ QUORUM = {"mqtt.durable_queue_type": "quorum"}
 
 class WithCluster(MqttTest):
     def setUp(self):
-        self.nodes = Cluster("abc", QUORUM)
+        self.nodes = Cluster("abc", QUORUM | {"shards": 2})
         with_mqtt(*self.nodes.values())
         self.a, self.b, self.c = self.enterContext(self.nodes).values()
 
@@ -141,6 +142,27 @@ class ThreeNodes(WithCluster):
         reader = self.connect(self.b, "offline", **STORED)
         reader.publish("will", b"end")
         self.assertEqual(payloads(reader.receive_until(b"end")).count(b"gone"), 1)
+
+    def test_a_returned_client_does_not_overtake_its_will_in_a_slow_queue(self):
+        names = [f"device{number}" for number in range(10)]
+        devices = [self.connect(self.b, name, will={"topic": name, "payload": b"offline", "qos": 1}) for name in names]
+        self.hold_queue("#")
+        self.c.group.thaw()
+        for _ in names:  # The shards of clients then have sessions with the queue, and are faster.
+            self.connect(self.a).publish("device0", b"online")
+        self.freeze(self.c)
+        for device in devices:
+            device.drop()
+        with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+            devices = list(pool.map(lambda name: self.connect(self.a, name), names))
+        for device in devices:
+            device.send(device.encode_publish(device.id, b"online", 1))
+        self.c.group.thaw()
+        for device in devices:
+            if device.expect("PUBACK").codes != (0,):  # The node was taken for dead.
+                await_that(lambda: device.publish(device.id, b"online") == 0, "the queue is back")
+        last = {each.fields["routing-key"]: each.body for each in self.c.client().take_all("q")}
+        self.assertEqual(last, dict.fromkeys(names, b"online"))
 
     def test_a_client_gets_an_answer_without_a_majority(self):
         self.connect(self.a)
