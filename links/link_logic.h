@@ -46,7 +46,6 @@ struct LinkMemory {
   NearLimit near_limit;
   StreamPosition stream_position;
   std::string known_stream;  // The latest queue that the source has reported as a stream.
-  std::string known_queue;   // The latest queue for which the source has refused an offset.
   std::string last_gap;      // Describes the latest messages that a source stream has skipped.
 };
 

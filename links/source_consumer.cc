@@ -88,6 +88,10 @@ bool SourceConsumer::KeepsStreamPositions() const {
   return is_warren_ || run_->Supports(End::kSource, broker::kStreamPositionsCapability);
 }
 
+bool SourceConsumer::IsAmqp10() const {
+  return !is_warren_ && run_->Supports(End::kSource, broker::kSectionsCapability);
+}
+
 // Versions of Warren without sections cannot rewind.
 bool SourceConsumer::AsksForKnownMessage() const {
   return !KeepsStreamPositions() || (run_->memory().stream_position.state().is_rewound &&
@@ -108,12 +112,7 @@ void SourceConsumer::Attach(std::shared_ptr<client::Channel> channel) {
 }
 
 void SourceConsumer::Fail(const absl::Status& why) {
-  if (absl::IsNotFound(why)) {
-    run_->memory().stream_position.ForgetOffsets();
-    run_->memory().known_queue.clear();
-  }
-  if (absl::IsFailedPrecondition(why) && stream_.has_guessed_offset)
-    run_->memory().known_queue = options_.consumer.queue;
+  if (absl::IsNotFound(why)) run_->memory().stream_position.ForgetOffsets();
   run_->Fail(why);
 }
 
@@ -195,7 +194,7 @@ void SourceConsumer::Update(Demand demand) {
   if (run_->IsOver()) return;
   // The answer to that cancel can be behind many deliveries.
   if (look_.cancel_at && !is_consuming()) return Acknowledge();
-  if (is_changing_) return;
+  if (is_changing_ || stream_.offsets == Stream::Offsets::kAsked) return;
   if (is_consuming() && demand == Demand::kEnd) return CancelWhenQuiet();
   if (is_consuming() && MustEnd(demand)) return EndConsumer();
   if (!is_consuming()) {
@@ -307,6 +306,8 @@ void SourceConsumer::Consume() {
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
   if (options_.reads_by_offset) AddPosition(&consumer.arguments);
+  if (stream_.offsets == Stream::Offsets::kAccepted)
+    consumer.arguments.Set(kStreamOffset, stream_.after_probe);
   run_->RequestPositions(&consumer);
   gets_sections_ =
       gets_sections_ ||
@@ -328,7 +329,6 @@ void SourceConsumer::Consume() {
 // A queue can have messages from a stream, with their offsets. The link must not take one of them
 // for a message that it has moved. Versions of Warren without sections report no streams.
 void SourceConsumer::OnConsuming() {
-  stream_.has_guessed_offset = false;
   if (!options_.reads_by_offset) return;
   StreamPosition& position = run_->memory().stream_position;
   if (stream_.is_reported || !KeepsStreamPositions() ||
@@ -384,7 +384,7 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   if (Acknowledges()) tags_.unacknowledged.Insert(tags_.last);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   if (options_.reads_by_offset && !NoteOffset(message)) return;
-  if (!options_.reads_by_offset && is_probing_) GuessOffset(message);
+  if (!options_.reads_by_offset && is_probing_) NoteProbe(message);
   ++taken_;
   std::string unmarked;  // A publisher may have set the header. Only a consumer gets sections.
   if ((!gets_sections_ || message.consumer_tag.empty()) && broker::HasSections(message.properties))
@@ -399,16 +399,36 @@ void SourceConsumer::OnDelivery(client::DeliveryView message) {
   events_.delivered(message);
 }
 
-// If the source is a stream, the consumer that replaces a probe must not begin at the end. Other
-// brokers tell that only by refusing an offset for a queue, which costs one attempt.
-void SourceConsumer::GuessOffset(const client::DeliveryView& message) {
-  if (KeepsStreamPositions() || message.redelivered || options_.is_quorum_queue ||
-      options_.has_siblings || run_->memory().known_queue == options_.consumer.queue)
-    return;
+// If the source is a stream, the consumer that replaces a probe must not begin at the end.
+void SourceConsumer::NoteProbe(const client::DeliveryView& message) {
+  if (KeepsStreamPositions() || message.redelivered || options_.is_quorum_queue) return;
   const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
   if (!offset || *offset < 0 || *offset == INT64_MAX) return;
-  options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
-  stream_.has_guessed_offset = true;
+  stream_.after_probe = *offset + 1;
+  if (stream_.offsets != Stream::Offsets::kUnknown) return;
+  if (!IsAmqp10()) return AskWhetherOffsetsApply();
+  stream_.offsets = Stream::Offsets::kAccepted;  // A queue ignores the filter.
+}
+
+// RabbitMQ refuses an offset for a queue. That closes the channel, so it must not be the probe's:
+// an auto-delete queue would end with its last consumer.
+void SourceConsumer::AskWhetherOffsetsApply() {
+  stream_.offsets = Stream::Offsets::kAsked;
+  run_->OpenChannel(End::kSource, [this](const auto& channel) {
+    if (run_->IsOver()) return;
+    if (!channel.ok()) return run_->Fail(channel.status());
+    client::ConsumeSpec trial(options_.consumer.queue);
+    trial.arguments.Set(kStreamOffset, "next");
+    stream_.trial = *channel;
+    stream_.trial->SetPrefetch(1, client::PrefetchScope::kConsumer, nullptr);
+    stream_.trial->Consume(
+        trial, [](const client::DeliveryView&) {},
+        [this](const absl::StatusOr<client::Reply>& reply) {
+          stream_.offsets = reply.ok() ? Stream::Offsets::kAccepted : Stream::Offsets::kRefused;
+          if (reply.ok()) stream_.trial->Close(nullptr);
+          if (!run_->IsOver()) events_.changed();
+        });
+  });
 }
 
 // The next consumer must continue after this message. Returns false if the link must not move it.
@@ -447,8 +467,8 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
 
 // Without x-stream-offset, the definition does not say that the source is a stream.
 void SourceConsumer::OnStreamFound() {
-  if (!KeepsStreamPositions()) return;
   stream_.is_reported = true;
+  if (!KeepsStreamPositions()) return;
   run_->memory().known_stream = options_.consumer.queue;
   if (options_.reads_by_offset) return;
   BeginPosition();

@@ -142,6 +142,7 @@ class SourceConsumer {
   NearLimit::Risk RiskOf(int64_t returns) const;
   void OnStreamFound();
   void BeginPosition();
+  bool IsAmqp10() const;  // The source speaks it.
   bool AsksForKnownMessage() const;
   void AddPosition(amqp::Table* arguments);
   bool MayCancel() const;
@@ -160,7 +161,8 @@ class SourceConsumer {
   void OnChanged();
   void GetMore();
   void OnDelivery(amqp::client::DeliveryView message);
-  void GuessOffset(const amqp::client::DeliveryView& message);
+  void NoteProbe(const amqp::client::DeliveryView& message);
+  void AskWhetherOffsetsApply();
   bool NoteOffset(const amqp::client::DeliveryView& message);
   void ReportGap(int64_t first, int64_t messages, std::string_view why);
   void OnReport(const amqp::client::ReturnedView& report);
@@ -189,7 +191,11 @@ class SourceConsumer {
 
   struct Stream {  // What this attempt knows about the type of the source.
     bool is_reported = false;
-    bool has_guessed_offset = false;  // Until the source has accepted it.
+    // These three are for a source that is not known to be a stream; see NoteProbe().
+    enum class Offsets : uint8_t { kUnknown, kAsked, kAccepted, kRefused };
+    Offsets offsets = Offsets::kUnknown;
+    int64_t after_probe = 0;
+    std::shared_ptr<amqp::client::Channel> trial;
   };
   Stream stream_;
 

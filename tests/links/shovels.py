@@ -499,16 +499,17 @@ class RabbitMqTest(ShovelTest):
         self.assertNotIn("invalid arg", self.home.log())
 
     def test_the_first_message_after_a_failure_is_followed_by_all_others(self):
-        for kind in ("stream", "quorum"):
+        for kind in ("stream", "classic"):
             name = f"probed_{kind}"
-            self.queue(self.rabbit.client(), name, queue_type=kind)
+            self.rabbit.client().ask("queue.declare", {"queue": name, "durable": True, "auto-delete": kind == "classic",
+                                                       "arguments": {"x-queue-type": Value("S", kind)}})
             self.shovel(self.rabbit.uri, "amqp://", name, src_queue=name, dest_queue=name, dest_predeclared=True)
             self.addCleanup(self.home.ctl, "clear_parameter", "shovel", name)
             self.await_status(name, state="terminated")
             self.queue(self.home.client(), name)
             self.await_status(name, state="running")
-            self.publish(self.rabbit, name, numbers(201), headers={"x-stream-offset": Value("l", 7)} if kind == "quorum" else {})
-            await_that(lambda: self.length(self.home.client(), name) > 200, "all messages arrive")
+            self.publish(self.rabbit, name, numbers(201), headers={"x-stream-offset": Value("l", 7)} if kind == "classic" else {})
+            await_that(lambda: self.length(self.home.client(), name) == 201, "all messages arrive")
 
     def test_a_failing_destination_does_not_use_up_the_delivery_limit(self):
         client = self.rabbit.client()
