@@ -455,7 +455,8 @@ bool SourceConsumer::NoteOffset(const client::DeliveryView& message) {
                         {{"queue", options_.consumer.queue}, {"offset", *offset}});
   }
   position.OnDelivered(message.tag.value(), delivered, run_->WallNow());
-  if (finding != Finding::kSettled) return true;
+  // With AMQP 1.0, a queue accepts an offset too. Its message is new, although it looks the same.
+  if (finding != Finding::kSettled || (IsAmqp10() && !stream_.is_reported)) return true;
   position.OnSettled(message.tag.value());
   if (Acknowledges()) {
     tags_.settled.Insert(message.tag.value());

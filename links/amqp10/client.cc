@@ -354,7 +354,7 @@ void Amqp10Client::OnAttach(SessionId id, const frames::Attach& attach) {
   link.is_attached = true;
   link.message_bytes_max = attach.message_bytes_max;
   if (link.receives) link.count = attach.initial_delivery_count;
-  link.gets_copies = attach.source.is_browsing;
+  link.gets_copies = attach.source.is_browsing || attach.offers_filters;
   if (!link.is_detaching && !(link.receives ? attach.source : attach.target).value.is_null())
     listener_.OnAttached({id, found->first});
 }

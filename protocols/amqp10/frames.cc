@@ -124,7 +124,7 @@ Attach Attach::Read(Fields& fields) {
   fields.Any();  // incomplete-unsettled
   attach.initial_delivery_count = fields.Uint().value_or(0);
   attach.message_bytes_max = fields.Any().AsUnsigned().value_or(0);
-  fields.Any();  // offered-capabilities
+  attach.offers_filters = HasSymbol(fields.Any(), "AMQP_FILTEX_PROP_V1_0");
   fields.Any();  // desired-capabilities
   attach.properties = fields.Any();
   return attach;

@@ -142,6 +142,7 @@ struct Attach {
   bool resumes_deliveries = false;
   uint32_t initial_delivery_count = 0;
   uint64_t message_bytes_max = 0;  // 0: no limit.
+  bool offers_filters = false;     // Warren and RabbitMQ do so for streams.
   Value properties;
 };
 

@@ -286,6 +286,21 @@ class RabbitMqTest(Amqp10Test):
             self.publish(rabbit, f"log{number}", [b"new", LAST])
             self.assertEqual(self.bodies(self.home, "out"), [b"new"])
 
+    def test_an_offset_in_the_definition_does_not_make_a_queue_a_stream(self):
+        self.home = one_node(self.enterContext, "warren")
+        rabbit = start_rabbitmq(self.enterContext, lambda _: {})
+        if rabbit.installation.version.startswith("3."):
+            self.skipTest("RabbitMQ 3 has no AMQP 1.0 without a plugin")
+        self.queue(rabbit.client(), "in", queue_type="quorum")
+        self.queue(self.home.default_client, "out")
+        self.shovel(rabbit.uri, "amqp://", **FROM, src_consumer_args={"x-stream-offset": "first"})
+        for _ in range(2):
+            self.publish(rabbit, "in", [b"same"], headers={"x-stream-offset": Value("l", 3)})
+            self.assertEqual(self.get(self.home.default_client, "out").body, b"same")
+            self.home.ctl("pause_shovel", "s")
+            self.await_status(state="paused")
+            self.home.ctl("resume_shovel", "s")
+
     def test_a_shovel_continues_in_a_stream_after_the_end_of_its_process(self):
         self.home = one_node(self.enterContext, "warren")
         rabbit = start_rabbitmq(self.enterContext, lambda _: {})
