@@ -43,6 +43,13 @@ bool HasSubscriptions(const VhostContext& context, std::string_view client_id) {
 // ---- The connections of this node
 
 void Sessions::Take(Claim claim, AnswerFn<Claimed> done) {
+  constexpr size_t kFreeWillBytes = 4096;  // A larger will counts like a message when it is stored.
+  if (claim.will && claim.will->message.size() > kFreeWillBytes) {
+    if (const std::string why = context_.WhyWillStopped(*claim.will); !why.empty())
+      return done(absl::ResourceExhaustedError("the will is too large while " + why));
+    if (context_.quota != nullptr && context_.quota->limits_publishers())
+      context_.quota->Charge(MessageDemand(1, claim.will->message.size()));
+  }
   const uint64_t connection = claim.connection;
   locals_.insert_or_assign(connection, Local{.claim = std::move(claim)});
   TryToTake(connection, std::move(done));
@@ -109,10 +116,15 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
       .expiry_seconds = claim.expiry_seconds,
       .will = claim.will};
   change.Put(key, record.Encode());
+  latest_claims_[claim.client_id] = connection;
   context_.table.Write(change, [this, connection, past, doubt, done = std::move(done)](
                                    const absl::StatusOr<uint64_t>& written) mutable {
+    // If all losers of a race tried again, the writes would grow with the square of their number.
+    const auto latest = latest_claims_.find(locals_.at(connection).claim.client_id);
+    const bool is_latest = latest != latest_claims_.end() && latest->second == connection;
+    if (is_latest) latest_claims_.erase(latest);
     if (written.ok()) return OnTaken(connection, *written, {past, doubt}, std::move(done));
-    if (absl::IsAborted(written.status()) && !locals_.at(connection).farewell)
+    if (absl::IsAborted(written.status()) && is_latest && !locals_.at(connection).farewell)
       return TryToTake(connection, std::move(done));
     locals_.erase(connection);
     done(written.status());

@@ -89,7 +89,8 @@ class Sessions {
   const VhostContext& context_;
   Wills& wills_;
   const Retained& retained_;
-  absl::flat_hash_map<uint64_t, Local> locals_;  // By connection.
+  absl::flat_hash_map<uint64_t, Local> locals_;               // By connection.
+  absl::flat_hash_map<std::string, uint64_t> latest_claims_;  // Unanswered ones, by client id.
   std::vector<uint64_t> failed_releases_;
   // The connected sessions that have no Local, by their nodes. Those of another origin have none.
   std::map<cluster::NodeId, Ids> elsewhere_;

@@ -49,6 +49,15 @@ struct VhostContext {
     return hash;
   }
 
+  // Returns why publishers must not store such a message now; empty if they may.
+  std::string WhyWillStopped(const Will& will) const {
+    if (duties.has_alarm) return "an alarm stops publishers";
+    if (quota == nullptr || !quota->limits_publishers()) return "";
+    if (const auto full = quota->FindFull({.bytes = will.message.size()}, Overdraft::kNone))
+      return quota->WhyStopped(*full);
+    return quota->IsFarBeyondRates() ? "the vhost is far beyond its rates" : "";
+  }
+
   // Returns whether this node must do what `node` has left undone. That includes an earlier process
   // or table of this node.
   bool StandsInFor(cluster::NodeId node) const {

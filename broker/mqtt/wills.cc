@@ -66,7 +66,7 @@ class Wills::Sending final : private QueuePublisher {
     const absl::StatusOr<Message> message = Message::Parse(due_.will.message);
     std::optional<Envelope> envelope = message.ok() ? Envelope::Of(message->head()) : std::nullopt;
     if (due_.origin != context_.origin || !envelope) return Finish();
-    if (const std::string why = WhyStopped(); !why.empty()) {
+    if (const std::string why = context_.WhyWillStopped(due_.will); !why.empty()) {
       const bool has_room = context_.quota == nullptr || context_.quota->HasSpareMemory();
       return has_client_ || !has_room ? Refuse(why) : End();
     }
@@ -84,15 +84,6 @@ class Wills::Sending final : private QueuePublisher {
         OwnerCredentials(due_.will.user), peer,
         OnShard<Login>(context_.platform,
                        lifetime_.Guard([this](const Login& login) { Check(login); })));
-  }
-
-  std::string WhyStopped() const {
-    if (context_.duties.has_alarm) return "an alarm stops publishers";
-    VhostQuota* const quota = context_.quota.get();
-    if (quota == nullptr || !quota->limits_publishers()) return "";
-    if (const auto full = quota->FindFull({.bytes = due_.will.message.size()}, Overdraft::kNone))
-      return quota->WhyStopped(*full);
-    return quota->IsFarBeyondRates() ? "the vhost is far beyond its rates" : "";
   }
 
   void Check(const Login& login) {

@@ -105,7 +105,7 @@ void MqttSession::LoadSubscriptions(uint8_t qos, base::Callback<void()> then) {
       std::move(like), Guard([this, qos, then = std::move(then)](
                                  DirectoryResult<Directory::Bindings> found) mutable {
         if (const Refusal refusal = RefusalOf(found)) return connection_.Fail(*refusal);
-        LoadInTurn(std::get<Directory::Bindings>(std::move(found)),
+        LoadInTurn(std::get<Directory::Bindings>(std::move(found)), 0,
                    [this, qos, then = std::move(then)]() mutable {
                      LoadSubscriptions(qos + 1, std::move(then));
                    });
@@ -113,33 +113,45 @@ void MqttSession::LoadSubscriptions(uint8_t qos, base::Callback<void()> then) {
 }
 
 // Any number of connections can ask for a large session, before one of them owns it.
-void MqttSession::LoadInTurn(Directory::Bindings bindings, base::Callback<void()> then) {
+void MqttSession::LoadInTurn(Directory::Bindings bindings, size_t next,
+                             base::Callback<void()> then) {
+  constexpr uint64_t kStepsPerBinding = 200;
   VhostTurns& turns = connection_.platform().router->turns().routing;
-  if (turns.MustWait(connection_.vhost())) {
-    return turns.Wait(connection_.vhost(), Guard([this, bindings = std::move(bindings),
-                                                  then = std::move(then)]() mutable {
-                        LoadInTurn(std::move(bindings), std::move(then));
-                      }));
+  while (next < bindings.size()) {
+    if (turns.MustWait(connection_.vhost())) {
+      return turns.Wait(connection_.vhost(), Guard([this, bindings = std::move(bindings), next,
+                                                    then = std::move(then)]() mutable {
+                          connection_.OnOpeningStep();
+                          LoadInTurn(std::move(bindings), next, std::move(then));
+                        }));
+    }
+    uint64_t steps = 0;
+    for (; next < bindings.size() && steps <= kRouteStepsPerTurn; ++next) {
+      const cluster::Binding& binding = *bindings[next];
+      steps += kStepsPerBinding + binding.arguments.bytes().size();
+      if (binding.source == connection_.mqtt_config().exchange)
+        subscriptions_.Load(binding, connection_.client_id());
+    }
+    turns.Count(connection_.vhost(), steps);
+    if (!HasRoomToResume()) {
+      return connection_.Fail(
+          Error{Reason::kQuotaExceeded, memory_.quota()->WhyStopped(Quota::kMemoryBytes)});
+    }
   }
-  for (const auto& binding : bindings) {
-    std::optional<Subscription> loaded =
-        Subscription::FromBinding(*binding, connection_.client_id());
-    if (!loaded || binding->source != connection_.mqtt_config().exchange ||
-        !subscriptions_.HasRoomFor(*loaded))
-      continue;
-    if (const Subscription* const twin = subscriptions_.Find(loaded->name))
-      loaded->bindings.insert(loaded->bindings.end(), twin->bindings.begin(), twin->bindings.end());
-    subscriptions_.Put(*std::move(loaded));
+  then();
+}
+
+// Its own memory does not count, because the connection that it replaces may still have as much.
+bool MqttSession::HasRoomToResume() {
+  constexpr uint64_t kSmallSessionBytes = 64 << 10;  // It always resumes, to empty its queues.
+  memory_.Set(0);
+  if (subscriptions_.bytes() > kSmallSessionBytes && memory_.quota() != nullptr &&
+      !memory_.quota()->AdmitsMemory(0)) {
+    subscriptions_ = Subscriptions();
+    return false;
   }
-  turns.Count(connection_.vhost(), subscriptions_.bytes());
   ChargeSubscriptions();
-  constexpr uint64_t kSmallSessionBytes = 64 << 10;  // It resumes even then, to empty its queues.
-  VhostQuota* const quota = memory_.quota();
-  if (subscriptions_.bytes() <= kSmallSessionBytes || quota == nullptr || quota->AdmitsMemory(0))
-    return then();
-  subscriptions_ = Subscriptions();
-  ChargeSubscriptions();
-  connection_.Fail(Error{Reason::kQuotaExceeded, quota->WhyStopped(Quota::kMemoryBytes)});
+  return true;
 }
 
 QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {

@@ -73,7 +73,8 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   // session.cc
   void Inspect(base::Callback<void()> then);
   void LoadSubscriptions(uint8_t qos, base::Callback<void()> then);
-  void LoadInTurn(Directory::Bindings bindings, base::Callback<void()> then);
+  void LoadInTurn(Directory::Bindings bindings, size_t next, base::Callback<void()> then);
+  bool HasRoomToResume();
   QueueAccess::Needs NeedsOfSubscriptions() const;
   void Take(std::optional<Will> will);
   void OnTaken(Claimed claimed);
@@ -135,7 +136,7 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   Subscriptions subscriptions_;
   QuotaCharge memory_;  // For the subscriptions and the aliases.
   Receiver receiver_{this};
-  Sender sender_{this, ChargeMemory(connection_.quota())};
+  Sender sender_{this, QuotaCharge(connection_.quota(), VhostQuota::Gauge::kSocketBuffers)};
   std::unique_ptr<RelayReader> relay_;
   std::unique_ptr<Request> request_;
   std::vector<std::string> aliases_;      // The topics of the client's aliases, from 1 on.

@@ -19,8 +19,12 @@ std::string TagOf(const std::string& queue) {
                                  : absl::StrCat("mqtt-", absl::Hex(cluster::Fingerprint(queue)));
 }
 
+uint64_t MemoryOf(size_t subscriptions, size_t name_bytes) {
+  return kSubscriptionBytes * subscriptions + 3 * name_bytes;
+}
+
 uint64_t MemoryOf(const Subscription& subscription) {
-  return kSubscriptionBytes + 3 * subscription.name.size();
+  return MemoryOf(1, subscription.name.size());
 }
 
 uint8_t CodeOf(Reason reason) { return static_cast<uint8_t>(reason); }
@@ -315,9 +319,7 @@ void MqttSession::RemoveBindings(std::string key, std::vector<cluster::Binding> 
 }
 
 void MqttSession::ChargeSubscriptions() {
-  uint64_t bytes = 0;
-  for (const auto& [name, each] : subscriptions_.all()) bytes += MemoryOf(each);
-  memory_.Set(bytes);
+  memory_.Set(MemoryOf(subscriptions_.all().size(), subscriptions_.name_bytes()));
 }
 
 // ---- UNSUBSCRIBE

@@ -30,8 +30,6 @@ SubscriptionOptions OptionsFrom(const amqp::Table& table) {
           .id = static_cast<uint32_t>(number("id", kSubscriptionIdMax))};
 }
 
-size_t BytesOf(const Subscription& subscription) { return 64 + subscription.name.size(); }
-
 // A comparison ends at the last level of the filter, but searches long levels of the key.
 uint64_t StepsPerFilter(const std::vector<std::string>& keys) {
   constexpr ptrdiff_t kLevelsMax = 255;
@@ -125,7 +123,7 @@ const Subscription* Subscriptions::Find(std::string_view name) const {
 
 bool Subscriptions::HasRoomFor(const Subscription& added) const {
   return all_.contains(added.name) || (by_key_.count(IndexKeyOf(added)) < kWithWildcardsMax &&
-                                       bytes_ + BytesOf(added) <= kBytesMax);
+                                       bytes() + kBytesOfEach + added.name.size() <= kBytesMax);
 }
 
 void Subscriptions::Put(Subscription subscription) {
@@ -133,7 +131,18 @@ void Subscriptions::Put(Subscription subscription) {
   std::string name = subscription.name;
   const Subscription& added = all_.emplace(std::move(name), std::move(subscription)).first->second;
   by_key_.emplace(IndexKeyOf(added), &added);
-  bytes_ += BytesOf(added);
+  name_bytes_ += added.name.size();
+}
+
+void Subscriptions::Load(const cluster::Binding& binding, std::string_view client_id) {
+  constexpr size_t kTwinsMax = 4;  // Only a client of another protocol can cause more.
+  std::optional<Subscription> loaded = Subscription::FromBinding(binding, client_id);
+  if (!loaded || !HasRoomFor(*loaded)) return;
+  if (const Subscription* const twin = Find(loaded->name)) {
+    if (twin->bindings.size() >= kTwinsMax) return;
+    loaded->bindings.insert(loaded->bindings.end(), twin->bindings.begin(), twin->bindings.end());
+  }
+  Put(*std::move(loaded));
 }
 
 void Subscriptions::Erase(std::string_view name) {
@@ -142,7 +151,7 @@ void Subscriptions::Erase(std::string_view name) {
   auto entry = by_key_.lower_bound(IndexKeyOf(found->second));
   while (entry->second != &found->second) ++entry;
   by_key_.erase(entry);
-  bytes_ -= BytesOf(found->second);
+  name_bytes_ -= found->first.size();
   all_.erase(found);
 }
 

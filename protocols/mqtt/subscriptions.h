@@ -58,8 +58,11 @@ class Subscriptions {
   const Subscription* Find(std::string_view name) const;  // Returns null if there is none.
   bool HasRoomFor(const Subscription& added) const;
   void Put(Subscription subscription);  // Replaces the one with the same name.
+  // Ignores a binding that is no subscription, or for which there is no room.
+  void Load(const cluster::Binding& binding, std::string_view client_id);
   void Erase(std::string_view name);
-  size_t bytes() const { return bytes_; }  // Of their names, and 64 for each.
+  size_t name_bytes() const { return name_bytes_; }
+  size_t bytes() const { return name_bytes_ + kBytesOfEach * all_.size(); }
   const std::map<std::string, Subscription, std::less<>>& all() const { return all_; }
 
   // Returns nullopt if the bindings that have led the message into `queue` were too wide, or have
@@ -70,12 +73,13 @@ class Subscriptions {
                                   uint64_t* steps) const;
 
  private:
+  static constexpr size_t kBytesOfEach = 64;  // Beside its name.
   static std::string_view IndexKeyOf(const Subscription& subscription);
 
   std::map<std::string, Subscription, std::less<>> all_;
   // By their binding keys; those with wildcards by the empty key.
   std::multimap<std::string_view, const Subscription*> by_key_;
-  size_t bytes_ = 0;
+  size_t name_bytes_ = 0;
 };
 
 }  // namespace warren::broker::mqtt

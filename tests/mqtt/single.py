@@ -215,13 +215,14 @@ class OneNode(MqttTest):
     def test_wills_wait_at_a_quota(self):
         node = self.start()
         self.subscriber(node, "wills", "mourner", **STORED).disconnect()
-        node.ctl("set_vhost_limits", '{"max-stored-bytes": 1000000}')
+        node.ctl("set_vhost_limits", '{"max-stored-bytes": 50000}')
         for _ in range(100):
-            self.connect(node, "flapping", will={"topic": "wills", "payload": bytes(60_000), "qos": 1}).drop()
-        self.connect(node, "last", will={"topic": "wills", "payload": b"last" + bytes(60_000), "qos": 1}).drop()
+            self.connect(node, "flapping", will={"topic": "wills", "payload": bytes(3000), "qos": 1}).drop()
+        self.connect(node, "last", will={"topic": "wills", "payload": b"last" + bytes(3000), "qos": 1}).drop()
         node.await_log("mqtt.will_refused")
+        self.assertEqual(self.attempt(node, will={"topic": "wills", "payload": bytes(60_000)}).connack.codes, (0x97,))
         node.ctl("clear_vhost_limits")
-        self.assertLess(len(self.connect(node, "mourner", **STORED).receive_until(b"last" + bytes(60_000))), 50)
+        self.assertLess(len(self.connect(node, "mourner", **STORED).receive_until(b"last" + bytes(3000))), 50)
 
     def test_wills_that_wait_for_an_alarm_survive_many_changes(self):
         node = self.start()

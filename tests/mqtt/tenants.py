@@ -1,5 +1,6 @@
 """MQTT clients that must not keep a revoked permission, or harm other virtual hosts."""
 
+import json
 import select
 import socket
 import struct
@@ -21,7 +22,7 @@ def send_subscribe(client, filters, options=0):
 
 class Tenants(MqttTest):
     def setUp(self):
-        self.node = Node(settings={"shards": 1})
+        self.node = Node(settings={"shards": 1, "vm_memory_high_watermark.absolute": "2GB"})
         with_mqtt(self.node)
         self.enterContext(self.node)
         self.node.ctl("add_vhost", "other")
@@ -67,13 +68,47 @@ class Tenants(MqttTest):
             "list_bindings", "-p", "other") if "relay" in row["destination_name"]], "the relay has given the messages up")
         await_that(lambda: self.used_memory() > 5_000_000, self.used_memory)
 
-    def test_the_filters_of_a_session_have_a_limit_and_count_while_it_resumes(self):
+    def test_the_filters_of_a_session_have_a_limit_and_count_when_it_has_resumed(self):
         client = self.connect(self.node, "large", login=EVE, **STORED)
         codes = [client.subscribe(f"{number}/{'t' * 60_000}") for number in range(75)]
         self.assertEqual((codes[0], codes[-1]), (1, 0x97))
-        client.disconnect()
-        self.node.ctl("set_vhost_limits", "-p", "other", '{"max-memory-bytes": 8000000}')
-        self.assertEqual(self.attempt(self.node, "large", login=EVE, **STORED).connack.codes, (0x97,))
+        self.node.ctl("set_vhost_limits", "-p", "other", '{"max-memory-bytes": 20000000}')
+        self.assertTrue(self.attempt(self.node, "large", login=EVE, **STORED).has_session)  # It replaces the first connection.
+        await_that(lambda: 12_000_000 < self.used_memory() < 14_000_000, self.used_memory)
+
+    def test_a_session_loads_few_bindings_of_one_filter(self):
+        self.subscriber(self.node, "a", "twins", **STORED).disconnect()
+        self.node.ctl("import_definitions", stdin=json.dumps({"bindings": [
+            {"vhost": "/", "source": "amq.topic", "destination": "mqtt-subscription-twinsqos1", "destination_type": "queue",
+             "routing_key": "a", "arguments": {"number": number}} for number in range(100)]}))
+        self.connect(self.node, "twins", **STORED).unsubscribe("a")
+        self.assertGreater(len(self.node.rows("list_bindings")), 90)
+
+    def test_a_shared_message_that_waits_locks_out_no_client(self):
+        writer = self.connect(self.node)
+        for topic, size in (("image/a", 1), ("image/b", 4_000_000)):
+            writer.publish(topic, bytes(size), retain=True)
+        for _ in range(300):  # Half of the node's memory would hold 250 copies.
+            reader = self.attempt(self.node, receive_max=1)
+            self.assertEqual((reader.connack.codes, reader.subscribe("image/#"), reader.next().topic), ((0,), 1, "image/a"))
+
+    def test_claims_that_race_for_an_id_are_not_all_repeated(self):
+        self.connect(self.node)
+        hello = mqtt.packet("CONNECT", mqtt.string("MQTT") + b"\4\xc2\0\0" + b"".join(map(mqtt.string, ("same", *self.node.login))))
+        claims = [self.enterContext(socket.create_connection(("127.0.0.1", self.node.mqtt_port), 60)) for _ in range(200)]
+        self.node.group.freeze()
+        for each in claims:
+            each.sendall(hello)
+        self.node.group.thaw()
+        self.assertIn(b"\x20\2\0\0", [each.recv(4) for each in claims])
+        (row,) = self.node.rows("list_queues", "messages")
+        self.assertLess(row["messages"], 1000)
+
+    def test_large_wills_count_towards_the_rate_of_bytes(self):
+        self.node.ctl("set_vhost_limits", "-p", "other", '{"max-byte-rate": 10000}')
+        will = {"topic": "will", "payload": bytes(60_000)}
+        self.assertIn((0x97,), [self.attempt(self.node, login=EVE, will=will).connack.codes for _ in range(20)])
+        self.connect(self.node, login=EVE, will={"topic": "will", "payload": b"small"})
 
     def check_that_others_are_served_early(self, begin, readers, count):
         """`begin` causes work that ends with `count` messages for each reader."""
