@@ -118,12 +118,11 @@ bool QueueLeader::IsOfSuspectedNode(SessionId id) const {
   return std::ranges::any_of(suspected_, [&](NodeId node) { return IsOfNode(id, node); });
 }
 
-// A mirrored classic queue keeps its order when its single active consumer fails: the messages of
-// that consumer return before a successor is served. Call before adding the command that lets the
-// successor become active. Without a successor, the session may still continue.
+// A queue keeps its order when its single active consumer fails: the messages of that consumer
+// return before a successor is served. Call before adding the command that lets the successor
+// become active. Without a successor, the session may still continue.
 void QueueLeader::DetachOvertaken(bool has_new_consumer) {
-  if (suspected_.empty() || !machine_->config().keeps_active_consumer) return;
-  if (group_->Members().size() < 2) return;
+  if (suspected_.empty() || !machine_->config().single_active_consumer) return;
   bool has_successor = has_new_consumer;
   std::vector<queue::DetachSession> overtaken;
   for (const queue::SessionView& view : machine_->ListSessions()) {

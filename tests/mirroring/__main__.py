@@ -300,13 +300,16 @@ class FailureTest(unittest.TestCase):
             return subscribe(node, name, client)
 
         homes = {"leader-stays": a, "leader-fails": b, "late-successor": a}
+        others = {"quorum": a, "quorum-leader-fails": b, "unmirrored": a}
+        a.ctl("set_policy", "unmirrored", "^unmirrored$", '{"max-length": 100}', "--priority", "9")
         failing = []
-        for name, home in homes.items():
-            declare(home, name, arguments={"x-single-active-consumer": Value("t", True)})
+        for name, home in (homes | others).items():
+            declare(home, name, arguments={"x-single-active-consumer": Value("t", True),
+                                           "x-queue-type": Value("S", "quorum" if "quorum" in name else "classic")})
             a.client().publish_confirmed(name, bodies(0, 4))
             failing.append(consume(b, name))
             self.assertEqual([failing[-1].next().body for _ in range(2)], bodies(0, 2))
-        waiting = [consume(c, name) for name in ("leader-stays", "leader-fails")]
+        waiting = [consume(c, name) for name in ("leader-stays", "leader-fails", *others)]
         await_replicas(a, homes, "abc")
         nodes.await_votes()
 
