@@ -1,6 +1,7 @@
 warren_library(
   NAME broker_dead_letters
-  SOURCES copy_sender.cc dead_letter_publisher.cc death_headers.cc release.cc vhost_publishers.cc waiting_queue.cc
+  SOURCES copy_sender.cc dead_letter_publisher.cc death_headers.cc release.cc served_targets.cc vhost_publishers.cc
+    waiting_queue.cc
   DEPS
     warren::amqp warren::base warren::base_logging warren::broker_accounting warren::broker_limits warren::broker_message warren::broker_ports
     warren::publishing warren::queue warren::routing warren::topology absl::any_invocable

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
@@ -583,11 +584,22 @@ Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& q
 // ---- Copies -------------------------------------------------------------------------------------
 
 void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& routed) {
-  unconfirmed_[++last_letter_] = {.group = letter.group,
-                                  .key = letter.dead.letter.key,
-                                  .reason = letter.dead.letter.reason,
-                                  .copies = static_cast<uint32_t>(routed.queue_count()),
-                                  .is_kept = letter.dead.letter.confirm};
+  Unconfirmed pending{.group = letter.group,
+                      .key = letter.dead.letter.key,
+                      .reason = letter.dead.letter.reason,
+                      .copies = static_cast<uint32_t>(routed.queue_count()),
+                      .is_kept = letter.dead.letter.confirm,
+                      .first_ticket = last_ticket_ + 1};
+  ServedTargets::Targets served;
+  if (pending.is_kept && (pending.copies > 1 || served_.Has(pending.group, pending.key))) {
+    pending.digest = absl::HashOf(letter.dead.content.view());
+    const ServedTargets::Letter id{pending.group, pending.key, pending.digest};
+    if (served_.MustWait(id, platform_.now())) return Answer(pending.group, pending.key, false);
+    served = served_.Find(id);
+    std::ranges::sort(served);
+    for (const QueuePointer& target : TargetsOf(routed)) pending.targets.push_back(target->group);
+  }
+  unconfirmed_[++last_letter_] = std::move(pending);
   const bool marks = platform_.topology()->settings().protocol >= replication::kProtocolBalances;
   for (const RoutedMessage& copy : routed.copies) {
     queue::NewMessage message = copy.message;
@@ -595,7 +607,11 @@ void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& rou
     for (const QueuePointer* target : copy.queues) {
       const PublishTicket ticket(++last_ticket_);
       letter_of_[last_ticket_] = last_letter_;
-      Send(*target, {.ticket = ticket, .message = message, .content = copy.content});
+      if (std::ranges::binary_search(served, (*target)->group)) {
+        Resolve(ticket, Result::kConfirmed);
+      } else {
+        Send(*target, {.ticket = ticket, .message = message, .content = copy.content});
+      }
     }
   }
 }
@@ -633,12 +649,22 @@ bool DeadLetterPublisher::Resolve(PublishTicket ticket, Result result) {
   const auto found = unconfirmed_.find(letter.mapped());
   if (found == unconfirmed_.end()) return true;
   Unconfirmed& pending = found->second;
-  pending.failed |= result == Result::kRefused || result == Result::kUnknown;
+  if (result == Result::kRefused || result == Result::kUnknown) {
+    pending.failed = true;
+    if (!pending.targets.empty())
+      pending.failed_targets.insert(pending.targets[ticket.value() - pending.first_ticket]);
+  }
   pending.is_refused |= result == Result::kRefused || result == Result::kDropped;
   pending.is_unknown |= result == Result::kUnknown;
   if (--pending.copies > 0) return pending.is_kept;
-  const Unconfirmed done = pending;
+  Unconfirmed done = std::move(pending);
   unconfirmed_.erase(found);
+  if (!done.targets.empty()) {
+    std::erase_if(done.targets, [&done](GroupId each) {
+      return !done.failed || done.failed_targets.contains(each);
+    });
+    served_.Put({done.group, done.key, done.digest}, std::move(done.targets), platform_.now());
+  }
   if (done.is_kept) Answer(done.group, done.key, !done.failed);
   if (done.is_kept ? done.failed : done.is_unknown) return done.is_kept;
   const QueuePointer source = platform_.find_queue(done.group);

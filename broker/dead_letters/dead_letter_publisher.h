@@ -21,6 +21,7 @@
 #include "broker/dead_letters/copy_sender.h"
 #include "broker/dead_letters/death_headers.h"
 #include "broker/dead_letters/release.h"
+#include "broker/dead_letters/served_targets.h"
 #include "broker/limits/vhost_quotas.h"
 #include "broker/messages/message.h"
 #include "broker/ports/directory.h"
@@ -39,6 +40,7 @@ namespace warren::broker {
 //
 // at-least-once: the source queue keeps the message until all target queues have confirmed it. If a
 // target queue refuses it, or if there is no target queue, the source queue retries later.
+// Targets that have confirmed it get no further copy; see ServedTargets.
 //
 // A target queue is skipped if the message would cycle forever; see queue::Deaths::IsCycle().
 //
@@ -131,6 +133,11 @@ class DeadLetterPublisher final : public QueuePublisher {
     bool is_kept = true;      // By its queue, until it is confirmed.
     bool is_refused = false;  // By a target, for good.
     bool is_unknown = false;  // Whether a target has got it.
+    // Only for a kept letter that has several targets, or has had them.
+    uint64_t digest = 0;
+    uint64_t first_ticket = 0;
+    ServedTargets::Targets targets{};  // In the order of their tickets.
+    std::set<GroupId> failed_targets{};
   };
   using Copy = CopySender::Copy;
 
@@ -182,6 +189,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   size_t held_bytes_ = 0;       // Of both.
   std::set<GroupId> to_retry_;  // Sources whose held letters may be able to leave.
   TargetPoll targets_;
+  ServedTargets served_;
   uint64_t switchover_version_ = 0;  // Of the site, during the latest switchover.
   base::MonotonicTime switchover_seen_at_;
 

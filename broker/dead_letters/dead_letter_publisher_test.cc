@@ -251,6 +251,33 @@ TEST_F(DeadLetterPublisherTest, QueueLearnsWhichDeadLettersWereConfirmed) {
   EXPECT_EQ(broker_.losses.deaths().quorum[2].Sum(), 1u);
 }
 
+TEST_F(DeadLetterPublisherTest, FullTargetCausesNoFurtherCopiesInTheOthers) {
+  Apply(Declare("careful", {{"x-queue-type", "quorum"},
+                            {"x-message-ttl", 1000},
+                            {"x-overflow", "reject-publish"},
+                            {"x-dead-letter-strategy", "at-least-once"},
+                            {"x-dead-letter-exchange", "amq.fanout"}}));
+  Apply(Declare("full", {{"x-max-length", 1}, {"x-overflow", "reject-publish"}}));
+  Start(catalog_.state());
+  client_.Call<amqp::QueueBindOk>(1, amqp::QueueBind{.queue = "full", .exchange = "amq.fanout"});
+  const auto counts = [this](std::string_view name) {
+    return broker_.handles.Find(broker_.directory.Find("/", name)->group)->GetCounts();
+  };
+  client_.Publish(1, "", "full", "earlier");
+  for (const char* const body : {"first", "second"}) client_.Publish(1, "", "careful", body);
+  for (int minute = 0; minute < 15; ++minute) broker_.Pass(absl::Minutes(1));
+  EXPECT_EQ(counts("careful").dead_letters, 2u);
+  EXPECT_EQ(Get("full")->body, "earlier");
+  for (int minute = 0; minute < 3; ++minute) broker_.Pass(absl::Minutes(1));
+  EXPECT_EQ(counts("careful").dead_letters, 1u);
+  client_.Call<amqp::QueueUnbindOk>(1,
+                                    amqp::QueueUnbind{.queue = "full", .exchange = "amq.fanout"});
+  for (int minute = 0; minute < 3; ++minute) broker_.Pass(absl::Minutes(1));
+  EXPECT_EQ(counts("careful").dead_letters, 0u);
+  EXPECT_EQ(counts("full").total(), 1u);
+  EXPECT_EQ(counts(kTarget).total(), 2u);
+}
+
 TEST_F(DeadLetterPublisherTest, SiteThatHandsOverLeavesDeadLettersInTheirQueue) {
   Apply(Declare("careful", {{"x-queue-type", "quorum"},
                             {"x-message-ttl", 1000},
