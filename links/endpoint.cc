@@ -57,8 +57,11 @@ absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number) {
   } else if (!uri.parameters.contains("heartbeat")) {
     target.options.heartbeat_seconds = kHeartbeatSeconds;
   }
-  if (endpoint.amqp10 != nullptr)
+  target.is_anonymous = target.options.mechanism == amqp::client::Mechanism::kAnonymous;
+  if (endpoint.amqp10 != nullptr) {
     WARREN_RETURN_IF_ERROR(UseAmqp10(uri, *endpoint.amqp10, &target.options));
+    target.is_anonymous = Amqp10SaslOf(uri, target.options) == "anon";
+  }
   target.uri = amqp::WithoutCredentials(text);
   return target;
 }

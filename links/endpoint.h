@@ -20,7 +20,8 @@ struct HttpServer {
 // The parameters of a connection to one URI of an endpoint.
 struct Target {
   amqp::client::ConnectionOptions options;
-  bool is_local = false;  // The URI refers to the broker of this process.
+  bool is_local = false;      // The URI refers to the broker of this process.
+  bool is_anonymous = false;  // The server chooses the user.
   // For local connections without credentials: the user whose permissions apply; empty: the node.
   std::optional<std::string> acts_for;
   std::optional<HttpServer> http;  // For HTTP servers, instead of `options`.

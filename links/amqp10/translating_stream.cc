@@ -156,6 +156,13 @@ class TranslatingStream final : public Stream,
 
 }  // namespace
 
+std::string Amqp10SaslOf(const amqp::Uri& uri, const amqp::client::ConnectionOptions& options) {
+  if (const auto found = uri.parameters.find("sasl"); found != uri.parameters.end())
+    return found->second;
+  if (options.mechanism == amqp::client::Mechanism::kExternal) return "external";
+  return uri.username ? "plain" : "anon";
+}
+
 absl::Status UseAmqp10(const amqp::Uri& uri, Translation translation,
                        amqp::client::ConnectionOptions* options) {
   using amqp::client::Mechanism;
@@ -163,9 +170,7 @@ absl::Status UseAmqp10(const amqp::Uri& uri, Translation translation,
     const auto found = uri.parameters.find(name);
     return found == uri.parameters.end() ? otherwise : found->second;
   };
-  const std::string sasl = parameter("sasl", options->mechanism == Mechanism::kExternal ? "external"
-                                             : uri.username                             ? "plain"
-                                                                                        : "anon");
+  const std::string sasl = Amqp10SaslOf(uri, *options);
   const bool has_vhost = !uri.vhost.value_or("").empty();
   Amqp10Client::Options own{
       .mechanism = sasl == "external" ? Mechanism::kExternal

@@ -14,5 +14,7 @@ namespace warren::links {
 // in the path stands for hostname=vhost:NAME. Returns INVALID_ARGUMENT for an invalid parameter.
 absl::Status UseAmqp10(const amqp::Uri& uri, Translation translation,
                        amqp::client::ConnectionOptions* options);
+// Returns the URI's parameter `sasl`, or its default.
+std::string Amqp10SaslOf(const amqp::Uri& uri, const amqp::client::ConnectionOptions& options);
 
 }  // namespace warren::links

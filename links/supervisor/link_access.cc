@@ -62,13 +62,15 @@ absl::Status LinkAccess::Restrict(const Endpoint& endpoint, const broker::Topolo
   }
   // Such users, for example guest, often keep a known password, because remote clients cannot use
   // it.
-  if (target->acts_for || std::ranges::count(loopback_users, options.username) == 0 ||
-      options.username == endpoint.user || IsDefinedByAdministrator(endpoint, topology)) {
+  const std::string& user = target->is_anonymous ? anonymous_user : options.username;
+  const bool is_limited = has_loopback_backend || std::ranges::count(loopback_users, user) > 0;
+  if (target->acts_for || !is_limited || user == endpoint.user ||
+      IsDefinedByAdministrator(endpoint, topology)) {
     return absl::OkStatus();
   }
   absl::Status refusal = absl::PermissionDeniedError(
-      absl::StrCat("only links of administrators may connect to this machine as the user '",
-                   options.username, "'; see loopback_users"));
+      absl::StrCat("only links of administrators may connect to this machine as the user '", user,
+                   "'; see loopback_users"));
   options.check_address = [refusal](const std::string& address) {
     return IsLoopback(address) ? refusal : absl::OkStatus();
   };

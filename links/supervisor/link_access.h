@@ -22,6 +22,8 @@ struct LinkAccess {
   // and link-local ones, where services trust their callers.
   std::vector<net::Network> http_networks{};
   std::vector<std::string> loopback_users{};  // See broker::BrokerConfig.
+  std::string anonymous_user{};
+  bool has_loopback_backend = false;  // Any user may then be one of `loopback_users`.
 
   absl::Status CheckFile(const std::string& absolute_path) const;
   absl::Status CheckHttpAddress(const std::string& address) const;

@@ -52,9 +52,12 @@ void RunningServer::OpenAdminWhileWaiting(broker::Broker* waiting) {
 }
 
 links::LinkAccess RunningServer::AccessOfLinks() const {
-  links::LinkAccess access{.file_folders = config_.shovels.file_folders,
-                           .http_networks = config_.shovels.http_networks,
-                           .loopback_users = broker_->config().loopback_users};
+  links::LinkAccess access{
+      .file_folders = config_.shovels.file_folders,
+      .http_networks = config_.shovels.http_networks,
+      .loopback_users = broker_->config().loopback_users,
+      .anonymous_user = config_.access.anonymous_user,
+      .has_loopback_backend = config_.backends.Uses(auth::Kind::kInternalLoopback)};
   if (!access.file_folders.empty()) return access;
   std::set<std::string> folders = {"/etc/pki", "/etc/rabbitmq", "/etc/ssl", "/etc/warren"};
   std::vector<std::string> files = platform_.settings->Files();

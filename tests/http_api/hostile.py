@@ -66,6 +66,9 @@ class LinkRightsTest(WithMaker):
         self.node.api("PUT", "/permissions/other/guest", {"configure": ".*", "write": ".*", "read": ".*"})
         uri = f"amqp://localhost:{self.node.port}/other"
         self.assertIn("loopback_users", self.reason_of(dest_uri=uri, dest_queue="out"))
+        uri = f"amqp://any:any@localhost:{self.node.port}/other"
+        self.assertIn("loopback_users", self.reason_of(dest_uri=uri + "?auth_mechanism=anonymous", dest_queue="out"))
+        self.assertIn("loopback_users", self.reason_of(dest_uri=uri + "?sasl=anon", dest_protocol="amqp10", dest_address="/queues/out"))
 
 
 class RightsTest(WithMaker):
