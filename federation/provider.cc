@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/text/percent_encoding.h"
+#include "broker/access/catalog_backend.h"
 #include "broker/routing/stable_hash.h"
 #include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
@@ -49,6 +50,7 @@ std::string RevisionOf(const FederationLink& link) {
                   upstream.keeps_resources, " ", upstream.delivery_limit, " ",
                   upstream.refused_queue, "\n");
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
+  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, link.federation_name, "\n", exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
@@ -132,6 +134,7 @@ void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& forme
 
 // The links that have been found so far.
 struct FederationProvider::Listing {
+  const broker::Topology* topology = nullptr;
   const broker::VhostView* vhost = nullptr;
   std::string cluster;
   std::string federation_name;
@@ -145,6 +148,8 @@ struct FederationProvider::Listing {
     link.vhost = vhost->record().name;
     link.object = object;
     link.upstream = upstream;
+    if (!broker::IsCatalogAdministrator(*topology, upstream.user))
+      link.upstream.publisher = upstream.user;
     link.cluster = cluster;
     link.federation_name = federation_name;
     links.push_back(std::make_shared<const Data>(std::move(link)));
@@ -243,10 +248,12 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   }
   const Upstream& upstream = now.data->upstream;
   now.was_in_use = !upstream.is_paused || (before != known_.end() && before->second.was_in_use);
-  spec.source = {.uris = upstream.uris, .vhost = data->vhost, .user = upstream.user};
-  // The destination has no user, so the link has all permissions in this cluster. The link only
-  // publishes to the exchange or queue that the policy selects.
-  spec.destination = {.uris = {base::Secret("amqp://")}, .vhost = data->vhost};
+  spec.source = {.uris = upstream.uris,
+                 .vhost = data->vhost,
+                 .user = upstream.user,
+                 .is_confined = upstream.is_other_object};
+  spec.destination = {
+      .uris = {base::Secret("amqp://")}, .vhost = data->vhost, .user = upstream.publisher};
   if (upstream.move == cluster::Move::kIn) spec.destination.moves_to = data->object;
   if (upstream.move == cluster::Move::kOut) std::swap(spec.source, spec.destination);
   spec.title = absl::StrCat("Federation link (upstream: ", upstream.name, ")");
@@ -286,6 +293,7 @@ std::vector<links::LinkSpec> FederationProvider::List(
     const std::shared_ptr<const broker::Topology>& topology) {
   listed_ = topology;
   Listing listing;
+  listing.topology = topology.get();
   listing.cluster = platform_.cluster_name(*topology);
   listing.federation_name = broker::FederationName(*topology, listing.cluster);
   topology->ForEachVhost([&](const broker::VhostView& vhost) { ListVhost(vhost, &listing); });

@@ -225,7 +225,13 @@ TEST_F(FederationProviderTest, LinksWithinTheClusterHaveThePermissionsOfTheUpstr
   Do(put);
   const links::LinkSpec spec = List().front();
   EXPECT_EQ(spec.source.user, "ann");
-  EXPECT_EQ(spec.destination.user, "");
+  EXPECT_EQ(spec.destination.user, "ann");
+  cluster::PutUser ann;
+  ann.name = "ann";
+  ann.password.emplace();
+  ann.tags = std::vector<std::string>{"administrator"};
+  Do(ann);
+  EXPECT_EQ(List().front().destination.user, "");
   put.parameter.user = "bob";
   Do(put);
   EXPECT_NE(List().front().revision, spec.revision);

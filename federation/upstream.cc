@@ -95,6 +95,10 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   } else {
     Choose(over.queue, keys.queue, &upstream.object);
   }
+  const bool is_exchange = kind == Kind::kExchange;
+  const bool is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
+                        ((is_exchange ? over.exchange : over.queue) && !selected.is_in_foreign_set);
+  upstream.is_other_object = (keys.exchange || keys.queue) && !is_named;
   upstream.consumer_tag = absl::StrCat("federation-link-", upstream.name);
   Choose(over.consumer_tag, keys.consumer_tag, &upstream.consumer_tag);
   Choose(over.prefetch, keys.prefetch, &upstream.prefetch);
@@ -129,6 +133,10 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
   absl::StatusOr<std::vector<UpstreamSetElement>> elements =
       ElementsOf(vhost, policy, &shared->budget);
   if (!elements.ok()) return {.upstreams = {}, .is_complete = false};
+  const std::string* const set_name = TextOf(policy, kSet);
+  const cluster::Parameter* const set =
+      set_name == nullptr ? nullptr
+                          : vhost.FindParameter(cluster::kUpstreamSetComponent, *set_name);
   for (UpstreamSetElement& element : *elements) {
     const cluster::Parameter* const parameter =
         vhost.FindParameter(cluster::kUpstreamComponent, element.upstream);
@@ -141,8 +149,11 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
       continue;
     }
     if (keys->all_queues != cluster::AllQueues::kNo) continue;
-    selection.upstreams.push_back(
-        {.element = std::move(element), .user = parameter->user, .keys = *keys});
+    selection.upstreams.push_back({.element = std::move(element),
+                                   .user = parameter->user,
+                                   .keys = *keys,
+                                   .is_in_foreign_set = set != nullptr && !set->user.empty() &&
+                                                        set->user != parameter->user});
   }
   return selection;
 }

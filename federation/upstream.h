@@ -28,8 +28,11 @@ struct Upstream {
   std::string name;
   // The user who set the upstream. A URI without a host (this cluster) uses its permissions.
   std::string user;
+  // The user whose permissions apply in this cluster. Empty for an administrator: all permissions.
+  std::string publisher;
   base::SecretList uris;
-  std::string object;  // The name of the upstream exchange or queue.
+  std::string object;            // The name of the upstream exchange or queue.
+  bool is_other_object = false;  // `user` has named an exchange or a queue, but not this one.
   std::string consumer_tag;
   uint16_t prefetch = 1000;
   absl::Duration reconnect_delay = absl::Seconds(5);
@@ -61,6 +64,7 @@ struct SelectedUpstream {
   cluster::UpstreamSetElement element;
   std::string user;  // The user who set the upstream.
   cluster::UpstreamKeys keys;
+  bool is_in_foreign_set = false;  // Another user has set the upstream set.
 };
 struct Selection {
   std::vector<SelectedUpstream> upstreams;

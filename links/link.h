@@ -63,6 +63,9 @@ struct Endpoint {
   bool is_http = false;    // The URIs lead to HTTP servers. Only for destinations.
   std::string moves_to{};  // A queue of this cluster; see broker::kMoveToProperty.
   std::shared_ptr<const Translation> amqp10{};  // Null if the broker speaks AMQP 0-9-1.
+  // The link reads another object than `user` has named, so it cannot act for `user` outside
+  // `vhost`.
+  bool is_confined = false;
 };
 
 // Base class of the immutable settings that a component passes to its LinkLogic.

@@ -60,6 +60,11 @@ absl::Status LinkAccess::Restrict(const Endpoint& endpoint, const broker::Topolo
     };
     return absl::OkStatus();
   }
+  if (endpoint.is_confined && target->acts_for && options.vhost != endpoint.vhost) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("the upstream names another exchange or queue of the vhost '", options.vhost,
+                     "'; define an upstream for this one"));
+  }
   // Such users, for example guest, often keep a known password, because remote clients cannot use
   // it.
   const std::string& user = target->is_anonymous ? anonymous_user : options.username;

@@ -71,6 +71,41 @@ class LinkRightsTest(WithMaker):
         self.assertIn("loopback_users", self.reason_of(dest_uri=uri + "?sasl=anon", dest_protocol="amqp10", dest_address="/queues/out"))
 
 
+class FederationRightsTest(WithMaker):
+    def await_error(self, text, links=1):
+        def errors():
+            return [row.get("error", "") for row in self.node.api("GET", "/federation-links")[1]]
+        await_that(lambda: sum(text in each for each in errors()) == links, errors)
+
+    def test_an_upstream_for_one_object_of_another_vhost_opens_no_other(self):
+        for vhost in ("own", "other"):
+            self.node.ctl("set_permissions", "-p", vhost, self.node.login[0], ".*", ".*", ".*")
+        self.node.api("PUT", "/parameters/federation-upstream/own/news", {"value": {"uri": "amqp:///other", "exchange": "amq.fanout"}})
+        self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "news", "queue": "payroll"}]})
+        self.as_maker("PUT", "/exchanges/own/news", {"type": "fanout"})
+        for queue in ("payroll", "loot"):
+            self.as_maker("PUT", f"/queues/own/{queue}", {"durable": True})
+        for pattern, definition in (("payroll|news", {"federation-upstream": "news"}), ("loot", {"federation-upstream-set": "set"})):
+            self.as_maker("PUT", f"/policies/own/{pattern[:4]}", {"pattern": pattern, "definition": definition})
+        self.await_error("the upstream names another exchange or queue", links=2)
+        await_that(lambda: [row.get("exchange") for row in self.node.api("GET", "/federation-links")[1]
+                            if row["status"] == "running"] == ["news"], "the link of the exchange runs")
+
+    def test_a_link_publishes_with_the_permissions_of_its_owner(self):
+        far = self.enterContext(Node("far"))
+        for client in (far.client(), self.client()):
+            client.ask("queue.declare", {"queue": "orders", "durable": True})
+        value = {"uri": far.uri + "/%2F", "all-queues": "drain", "trust-user-id": True, "reconnect-delay": 1}
+        self.assertEqual(self.as_maker("PUT", "/parameters/federation-upstream/own/far", {"value": value})[0], 201)
+        far.client().publish_confirmed("orders", [b"plain"])
+        await_that(lambda: self.node.rows("list_queues", "-p", "own", "messages") == [{"messages": 1}], "it arrives")
+        far.client().publish("", "orders", b"forged", **{"user-id": far.login[0]})
+        self.await_error("user_id")
+        self.node.api("DELETE", f"/users/{MAKER[0]}")
+        self.await_error("does not exist any more")
+        self.assertEqual(self.node.rows("list_queues", "-p", "own", "messages"), [{"messages": 1}])
+
+
 class RightsTest(WithMaker):
     def test_the_viewer_does_not_read_exclusive_queues(self):
         client = self.client()
