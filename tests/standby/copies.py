@@ -133,6 +133,20 @@ class CopyTest(unittest.TestCase):
         west.ctl("authenticate_user", "keeper", "password-of-west1")
         self.assertEqual(west.rows("cluster_status")["cluster_name"], "west1")
 
+    def test_switchovers_do_not_bring_a_revoked_user_back(self):
+        sites = self.enterContext(Sites(paired=False))
+        east, west = sites.east.node, sites.west.node
+        for node in (east, west):
+            node.ctl("add_user", "keeper", "leaked")
+            node.ctl("set_permissions", "keeper", ".*", ".*", ".*")
+        sites.pair("--keep-user", "keeper")
+        for revoke in (("change_password", "keeper", "new"), ("delete_user", "keeper")):
+            east.ctl(*revoke)
+            for _ in range(2):
+                sites.await_copy()
+                sites.switchover()
+            self.assertNotEqual(east.attempt("authenticate_user", "keeper", "leaked").returncode, 0, revoke)
+
     def test_a_policy_excludes_the_messages_of_a_queue(self):
         sites = self.enterContext(Sites())
         for queue in ("never", "later"):

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -95,6 +96,21 @@ void AddDelete(const Exchange& exchange, Steps* to) {
 constexpr char kSourceNameParameter[] = "internal_source_name";
 constexpr char kSourceIdParameter[] = "internal_source_id";
 
+// Names the kept user of a standby while its source lacks that user, or has another record. When
+// the roles change, this record must not undo a deletion or a new password at the other site.
+constexpr char kOwnUserParameter[] = "internal_own_user";
+
+// Includes the salt, so that a new password at the active site makes it an ordinary user.
+std::string MarkOf(const User& user) {
+  return absl::StrCat("\"", absl::BytesToHexString(user.name + user.password.bytes.substr(0, 4)),
+                      "\"");
+}
+
+std::string OwnUserMarkIn(const State& state) {
+  const auto found = state.global_parameters().find(kOwnUserParameter);
+  return found == state.global_parameters().end() ? "" : found->second->value_json;
+}
+
 // Returns whether a standby has this global parameter as its source has it.
 bool IsCopied(const std::string& name) {
   return !IsLocalParameter(name) || name == kStaticShovelsPausedParameter ||
@@ -105,7 +121,8 @@ bool IsCopied(const std::string& name) {
 std::optional<std::string> CopiedName(const std::string& name) {
   if (name == "cluster_name") return kSourceNameParameter;
   if (name == "internal_cluster_id") return kSourceIdParameter;
-  if (name == kFederationNameParameter || name == kFormerNamesParameter || name == kLinkIdParameter)
+  if (name == kFederationNameParameter || name == kFormerNamesParameter ||
+      name == kLinkIdParameter || name == kOwnUserParameter)
     return name;
   if (!IsCopied(name)) return std::nullopt;
   return name;
@@ -232,9 +249,10 @@ class Differences {
 
   Steps Additions() {
     ForEachDifferent(wanted_.users(), own_.users(), [this](const User& user) {
-      if (user.name != site_.kept_user || own_.FindUser(user.name) == nullptr)
-        AddPut(user, &steps_);
+      const bool is_kept = user.name == site_.kept_user && own_.FindUser(user.name) != nullptr;
+      if (!is_kept && !IsOwnUserOfSource(user)) AddPut(user, &steps_);
     });
+    MarkKeptUser();
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
                      [this](const auto& each) {
                        if (IsCopied(each.name) || each.name == kFormerNamesParameter)
@@ -252,6 +270,26 @@ class Differences {
   }
 
  private:
+  // A restore, which has no role, adds all users.
+  bool IsOwnUserOfSource(const User& user) const {
+    return site_.role != SiteRole::kAlone && MarkOf(user) == OwnUserMarkIn(wanted_);
+  }
+
+  bool IsLeftOut(const std::string& user) const {
+    const auto* const wanted = wanted_.FindUser(user);
+    return own_.FindUser(user) == nullptr && wanted != nullptr && IsOwnUserOfSource(**wanted);
+  }
+
+  void MarkKeptUser() {
+    const auto* const own = own_.FindUser(site_.kept_user);
+    const auto* const wanted = wanted_.FindUser(site_.kept_user);
+    const bool differs = own != nullptr && (wanted == nullptr || **wanted != **own);
+    const std::string mark = differs ? MarkOf(**own) : "";
+    if (mark == OwnUserMarkIn(own_)) return;
+    steps_.push_back(differs ? Step(PutGlobalParameter{{kOwnUserParameter, mark}})
+                             : Step(DeleteGlobalParameter{kOwnUserParameter}));
+  }
+
   // Sets `parameter` to what the source has inherited, or else to its own value.
   void Inherit(const char* parameter, const char* own_of_source) {
     const auto& wanted = wanted_.global_parameters();
@@ -331,10 +369,12 @@ class Differences {
   }
 
   void PutContent(const VhostContent& wanted, const VhostContent& own) {
-    ForEachDifferent(wanted.permissions, own.permissions,
-                     [this](const auto& each) { steps_.emplace_back(PutPermission{each}); });
-    ForEachDifferent(wanted.topics, own.topics,
-                     [this](const auto& each) { steps_.emplace_back(PutTopicPermission{each}); });
+    ForEachDifferent(wanted.permissions, own.permissions, [this](const auto& each) {
+      if (!IsLeftOut(each.user)) steps_.emplace_back(PutPermission{each});
+    });
+    ForEachDifferent(wanted.topics, own.topics, [this](const auto& each) {
+      if (!IsLeftOut(each.user)) steps_.emplace_back(PutTopicPermission{each});
+    });
     ForEachDifferent(wanted.parameters, own.parameters,
                      [this](const auto& each) { steps_.emplace_back(PutParameter{each}); });
     for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
