@@ -281,6 +281,26 @@ std::vector<std::string> WarnOfPermissions(const cluster::State& state,
   return warnings;
 }
 
+// Without its topic permission, a user may use all routing keys of the exchange.
+void WarnOfTopicPermissions(const cluster::State& state, const std::vector<cluster::Step>& wanted,
+                            std::vector<std::string>* warnings) {
+  std::map<std::string, std::set<std::string>> lacking;
+  for (const cluster::Step& step : wanted) {
+    const auto* const put = std::get_if<cluster::PutTopicPermission>(&step);
+    if (put == nullptr || state.FindUser(put->permission.user) == nullptr) continue;
+    const cluster::TopicPermission& each = put->permission;
+    const cluster::VhostContent* const vhost = state.FindVhost(each.vhost);
+    if (vhost != nullptr && !vhost->topics.contains(std::pair(each.user, each.exchange)))
+      lacking[each.vhost].insert(each.user);
+  }
+  for (const auto& [vhost, users] : lacking) {
+    warnings->push_back(absl::StrCat("vhost '", vhost, "' existed, so ", users.size(),
+                                     " of its users, such as '", *users.begin(),
+                                     "', lack topic permissions of the backup, and may use all "
+                                     "topics; set_topic_permissions can set them"));
+  }
+}
+
 // The cluster of the backup may still use what its links have at their sources, so only an operator
 // may decide that this one continues with it. Returns the value of `parameter` in the backup, if
 // links would otherwise use another one.
@@ -413,6 +433,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   HoldingPlanner holders(&state);
   additions.warnings = WarnOfPermissions(state, wanted);
+  WarnOfTopicPermissions(state, wanted, &additions.warnings);
   additions.warnings.insert(additions.warnings.end(), advice.begin(), advice.end());
   for (cluster::Step& step : wanted) {
     auto* const limits = std::get_if<cluster::SetVhostLimits>(&step);

@@ -77,6 +77,11 @@ TEST_F(RestoreAdditionsTest, PermissionsThatAreLeftOutAreNamed) {
                                "permissions of the backup: 'app'; set_permissions can set them"});
   Do(permission);
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
+  const cluster::PutTopicPermission topic{{"app", "/", "amq.topic", "^own", "^own"}};
+  wanted_.emplace_back(topic);
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, false).warnings.size(), 1u);
+  Do(topic);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
 }
 
 TEST_F(RestoreAdditionsTest, TheFederationNameIsOnlyAdvised) {
