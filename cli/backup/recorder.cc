@@ -426,7 +426,9 @@ void Recorder::OnCut(const standby::RoundEnd& end, const standby::Batch& batch) 
     has_news_ = true;
   }
   incomplete_ = end.incomplete;
-  is_complete_ = incomplete_.empty();
+  is_of_standby_ = batch.standby_cut.has_value();
+  const size_t unfilled = UnfilledQueues().size();
+  is_complete_ = incomplete_.empty() && unfilled == 0;
   manifest_.is_incomplete = !is_complete_;
   if (is_complete_) complete_cut_ = end.time;
   // A standby that does not follow repeats its last cut, which restores no later time.
@@ -438,6 +440,21 @@ void Recorder::OnCut(const standby::RoundEnd& end, const standby::Batch& batch) 
       may_improve = true;
   }
   if (!manifest_.IsUsable() && !may_improve) manifest_.first = manifest_.last;
+  incomplete_.resize(incomplete_.size() + unfilled);  // The flow has no groups for them.
+}
+
+// The source sends no messages of a queue that a restore is still filling.
+std::vector<std::string> Recorder::UnfilledQueues() const {
+  std::vector<std::string> names;
+  if (manifest_.is_partial) return names;
+  for (const auto& [vhost, content] : copied_.state().vhosts()) {
+    for (const auto& [name, queue] : content.queues) {
+      const bool is_excluded =
+          is_of_standby_ && queue->standby_mode == cluster::StandbyMode::kExcluded;
+      if (!queue->copy_of && !is_excluded) names.push_back(NameOfQueue(vhost, name));
+    }
+  }
+  return names;
 }
 
 absl::Status Recorder::Flush() {
@@ -517,7 +534,7 @@ raft::LogTime Recorder::EarliestTime() const {
 }
 
 std::vector<std::string> Recorder::IncompleteQueues() const {
-  std::vector<std::string> names;
+  std::vector<std::string> names = UnfilledQueues();
   for (const auto& [vhost, content] : copied_.state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
       if (queue->copy_of && std::ranges::count(incomplete_, queue->copy_of->source) > 0)

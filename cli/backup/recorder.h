@@ -81,6 +81,7 @@ class Recorder {
   absl::Status KeepPredecessorOf(const Manifest& series, raft::LogTime if_usable_before);
   absl::Status KeepEarlierSeries();
   absl::Status Note(const standby::Batch& batch);
+  std::vector<std::string> UnfilledQueues() const;
   void OnCut(const standby::RoundEnd& end, const standby::Batch& batch);
   void Hold(std::string frame, standby::Batch batch);
   bool IsFileDue(raft::LogTime now) const;
@@ -112,6 +113,7 @@ class Recorder {
   bool has_compared_catalog_ = false;
   uint64_t batches_ = 0;
   uint64_t bytes_behind_ = 0;
+  bool is_of_standby_ = false;
   bool is_complete_ = false;  // It has had a cut, and the last one names no queue.
   std::vector<raft::GroupId> incomplete_;
   // When each queue last had a piece, or was first named as incomplete.

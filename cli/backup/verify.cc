@@ -48,7 +48,7 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
   } else if (const absl::Status status = replay.Run(&reader, raft::LogTime(UINT64_MAX));
              status.ok()) {
     row.set_messages(0);
-    bool is_complete = replay.cut().incomplete.empty();
+    bool is_complete = replay.cut().incomplete.empty() && !manifest.is_incomplete;
     for (const ReplayedQueue& queue : replay.queues()) {
       row.set_messages(row.messages() + queue.messages);
       if (!queue.is_incomplete) continue;

@@ -21,16 +21,24 @@ constexpr int kCatchUpPassesMax = 10;
 constexpr uint64_t kCaughtUpMessagesMax = 10;
 constexpr size_t kHandOversAtOnce = 8;  // Each has a thread, and a batch of messages in memory.
 
-// Removals come last, or an auto-delete exchange could lose its last binding.
-absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holder,
-                             std::vector<cluster::Step> steps, broker::Auditor* by) {
+std::vector<cluster::Binding> BindingsOfHolder(const Context& context,
+                                               const cluster::Queue& holder) {
+  std::vector<cluster::Binding> bindings;
   context.LookAtState([&](const cluster::State& state) {
     const cluster::VhostContent* const vhost = state.FindVhost(holder.vhost);
     if (vhost == nullptr) return;
     for (const auto& binding :
          vhost->bindings.ToDestination(cluster::DestinationKind::kQueue, holder.name))
-      steps.emplace_back(cluster::RemoveBinding{*binding});
+      bindings.push_back(*binding);
   });
+  return bindings;
+}
+
+// Removals come last, or an auto-delete exchange could lose its last binding.
+absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holder,
+                             std::vector<cluster::Step> steps, broker::Auditor* by) {
+  for (cluster::Binding& binding : BindingsOfHolder(context, holder))
+    steps.emplace_back(cluster::RemoveBinding{std::move(binding)});
   if (steps.empty()) return absl::OkStatus();
   return context.broker.Submit(cluster::Batch{std::move(steps)}, by);
 }
@@ -127,6 +135,16 @@ absl::Status HandOverToTargets(const Context& context, std::vector<HandOver> han
   work();
   for (std::thread& thread : threads) thread.join();
   return first_failure;
+}
+
+absl::Status HandOverWithOwnBindings(const Context& context, const HoldingQueue& holder,
+                                     const cluster::UnfinishedRestore& scope, broker::Auditor* by) {
+  std::vector<cluster::Step> steps;
+  for (cluster::Binding& binding : BindingsOfHolder(context, *holder.queue)) {
+    binding.destination = holder.target_name;
+    steps.emplace_back(cluster::AddBinding{std::move(binding)});
+  }
+  return HandOverToTarget(context, holder, scope, std::move(steps), by);
 }
 
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,

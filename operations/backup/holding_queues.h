@@ -42,6 +42,10 @@ std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
 absl::Status HandOverToTargets(const Context& context, std::vector<HandOver> hand_overs,
                                const cluster::UnfinishedRestore& scope, broker::Auditor* by);
 
+// Like HandOverToTargets(), but the target gets the bindings that the holding queue has.
+absl::Status HandOverWithOwnBindings(const Context& context, const HoldingQueue& holder,
+                                     const cluster::UnfinishedRestore& scope, broker::Auditor* by);
+
 // Removes its bindings, and deletes it if it is known to be empty. Returns whether it is gone.
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,
                                        broker::Auditor* by);

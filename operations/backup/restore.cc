@@ -29,6 +29,7 @@
 #include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/records/limits.h"
 #include "cluster/catalog/records/mqtt_names.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "formats/stream/chunk.h"
 #include "operations/backup/holding_queues.h"
@@ -293,6 +294,21 @@ class Restoring {
     return reply.state() == RestoreReply::STATE_FILLING;
   }
 
+  // Returns whether the holding queue is gone. If this site was promoted during the restore, the
+  // target exists, but only the holding queue has its bindings.
+  absl::StatusOr<bool> Close(const HoldingQueue& holder) {
+    if (holder.target == nullptr || !cluster::WasDeclaredEmpty(*holder.target))
+      return CloseHoldingQueue(context_, holder, by_);
+    if (step_.scope().time().empty() && !Aborts()) return false;  // Nothing was restored.
+    WARREN_RETURN_IF_ERROR(
+        HandOverWithOwnBindings(context_, holder, RecordOfRestore(step_.scope()), by_));
+    bool is_gone = false;
+    context_.LookAtState([&](const cluster::State& state) {
+      is_gone = state.FindQueue(holder.queue->vhost, holder.queue->name) == nullptr;
+    });
+    return is_gone;
+  }
+
   // Leaves those that an unfinished restore still needs.
   absl::Status CloseHoldingQueues() {
     std::vector<cluster::UnfinishedRestore> remaining;
@@ -307,7 +323,7 @@ class Restoring {
         return other.Includes(holder.queue->vhost, holder.target_name);
       };
       if (std::ranges::any_of(remaining, needs_it)) continue;
-      WARREN_ASSIGN_OR_RETURN(const bool is_gone, CloseHoldingQueue(context_, holder, by_));
+      WARREN_ASSIGN_OR_RETURN(const bool is_gone, Close(holder));
       if (is_gone || reply_.holding_queues_size() == kNamesInReplyMax) continue;
       RestoreReply::Name& left = *reply_.add_holding_queues();
       left.set_vhost(holder.queue->vhost);

@@ -18,6 +18,7 @@
 #include "broker/standby/host/site_host.h"
 #include "broker/standby/roles.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/shovel.h"
@@ -119,14 +120,37 @@ api::Preview PreviewLosingQueues(const Context& context) {
   return preview;
 }
 
+// Returns the queues of a standby that a restore is filling at the active site.
+std::vector<IncompleteQueue> FindUnfilledQueues(const Context& context) {
+  std::vector<IncompleteQueue> rows;
+  for (const broker::QueuePointer& queue : AllQueuesOf(context)) {
+    if (!cluster::WasDeclaredEmpty(*queue) ||
+        queue->standby_mode == cluster::StandbyMode::kExcluded)
+      continue;
+    IncompleteQueue& row = rows.emplace_back();
+    row.set_vhost(queue->vhost);
+    row.set_name(queue->name);
+    row.set_why("the active site has not finished its restore; repeat that with --append");
+  }
+  return rows;
+}
+
 absl::Status CheckSwitchover(const Context& context) {
   const api::StandbyStatus status = GetStandby(context);
   if (status.role() == cluster::SiteRoleName(SiteRole::kActive)) {
     return absl::FailedPreconditionError(
         "this is the active site; run `warrenctl standby switchover` on a node of the standby");
   }
-  if (status.role() != cluster::SiteRoleName(SiteRole::kStandby) || status.is_healthy())
+  if (status.role() != cluster::SiteRoleName(SiteRole::kStandby))
     return absl::OkStatus();  // RequestSwitchover() explains the other roles.
+  if (status.is_healthy()) {
+    const std::vector<IncompleteQueue> unfilled = FindUnfilledQueues(context);
+    if (unfilled.empty()) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("the active site has not finished the restore of queue '",
+                     unfilled.front().name(), "' in vhost '", unfilled.front().vhost(),
+                     "'; repeat that restore there, or run `restore --abort`"));
+  }
   return absl::FailedPreconditionError(absl::StrCat(
       "a switchover needs a standby that follows. ", status.summary(),
       " Wait until it follows. If the active site is lost, use `warrenctl standby promote`"));
@@ -236,6 +260,8 @@ absl::StatusOr<Prospect> ExamineCopies(const Context& context) {
       prospect.copies.push_back(std::move(queue));
   }
   prospect.faulty = AskCopies(context, prospect.copies);
+  for (IncompleteQueue& row : FindUnfilledQueues(context))
+    prospect.faulty.push_back(std::move(row));
   return prospect;
 }
 

@@ -6,6 +6,7 @@ import threading
 import time
 
 from tests.harness.amqp.wire import Value
+from tests.harness.sites import Sites
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
 from tests.warrenctl.backup import _Test, bodies, take, text_of
@@ -107,6 +108,34 @@ class RestoreTest(_Test):
         self.assertEqual(bodies(a, "audit"), [b"new"])
         self.assertEqual((states["orders"], states["limited"]), ("restoring", "running"))
         self.assertIn("unfinished_restore", findings)
+
+    def test_a_backup_during_a_restore_is_incomplete_and_deletes_nothing(self):
+        self.back_up_shop()
+        self.node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(self.node):
+            pass
+        ended = self.node.attempt("backup", self.target, "--keep", "1")
+        self.assertEqual(ended.returncode, 69)
+        self.assertIn("queue 'orders'", ended.stderr)
+        self.assertEqual(len(self.series(self.node)), 2)
+
+    def test_a_promoted_site_can_finish_the_restore_of_the_lost_one(self):
+        sites = self.enterContext(Sites())
+        self.node, west = sites.east.node, sites.west.node
+        self.back_up_shop()
+        self.node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(self.node):
+            pass
+        self.assertEqual(_send(self.node, "shop", "refund", b"before").next(TIMEOUT).name, "basic.ack")
+        sites.await_copy()
+        self.assertIn("has not finished the restore", west.attempt("standby", "switchover").stderr)
+        sites.east.kill()
+        self.assertEqual([row["name"] for row in sites.failover()["incomplete_queues"]], ["orders"])
+        west.ctl("restore", self.target, "--queue", "orders", code=69)  # It exists.
+        self.assertEqual(_send(west, "shop", "refund", b"between").next(TIMEOUT).name, "basic.ack")
+        west.ctl("restore", self.target, "--queue", "orders", "--append")
+        self.assertEqual(_outcome(west, "shop", "refund"), "basic.ack")
+        self.assertEqual(bodies(west, "orders"), [b"old", b"before", b"between", b"new"])
 
     def test_a_consumer_learns_that_its_queue_is_being_restored(self):
         self.back_up_shop()

@@ -19,6 +19,8 @@ namespace {
 
 using Steps = std::vector<Step>;
 
+constexpr char kDeclarerPrefix[] = "standby ";  // See DeclarerIn().
+
 // Every vhost has its own, and they cannot be deleted.
 bool IsSystemExchange(const Exchange& exchange) {
   return exchange.name.empty() || exchange.name.starts_with("amq.");
@@ -43,7 +45,7 @@ bool IsInSetAsideVhost(const Step& step) {
 // The "user" who declares the queues that are not copied. Older queues with their names may have
 // messages of this cluster's own.
 std::string DeclarerIn(const Site& site) {
-  return absl::StrCat("standby ", absl::Hex(site.origin));
+  return absl::StrCat(kDeclarerPrefix, absl::Hex(site.origin));
 }
 
 // A queue stays the same one when its type changes.
@@ -466,6 +468,10 @@ DeclareQueue DeclarationOf(const Queue& queue) {
 
 bool IsOwnQueue(const Queue& queue, const Site& site) {
   return !queue.copy_of && queue.user != DeclarerIn(site);
+}
+
+bool WasDeclaredEmpty(const Queue& queue) {
+  return !queue.copy_of && queue.user.starts_with(kDeclarerPrefix);
 }
 
 bool IsWanted(const Queue& copy, const State& wanted) {

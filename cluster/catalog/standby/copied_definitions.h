@@ -55,6 +55,9 @@ bool IsWanted(const Queue& copy, const State& wanted);
 // Returns whether a queue of a standby is from the time before it became one.
 bool IsOwnQueue(const Queue& queue, const Site& site);
 
+// Returns whether a standby has declared the queue without messages, because it got none to copy.
+bool WasDeclaredEmpty(const Queue& queue);
+
 // Returns the next steps that make the catalog of a standby equal to `wanted`; none if it is equal.
 // Call it again when they have been executed. Declarations of queues lack their members.
 //
