@@ -333,6 +333,7 @@ std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
   consider(unclaimed_at_);
   if (fates_ != nullptr) consider(fates_->due);
   if (vacancy_) consider(vacancy_->check_at);
+  for (const auto& [node, at] : suspect_at_) consider(at);
   for (const auto& [node, at] : detach_at_) consider(at);
   if (const std::optional<queue::Time> due = machine_->NextDeadline(); due && !tick_under_way_) {
     consider(std::max(raft::LogTime(due->value()), no_tick_before_));
@@ -347,6 +348,7 @@ void QueueLeader::OnDeadline() {
     reader_.Retry();
     PumpDeadLetters();
   }
+  SuspectPostponed();
   if (unclaimed_at_ && *unclaimed_at_ <= now) {
     unclaimed_at_.reset();
     SuspectUnclaimed();

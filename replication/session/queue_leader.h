@@ -167,6 +167,8 @@ class QueueLeader {
 
   // queue_leader_nodes.cc: nodes and their sessions.
   void Suspect(NodeId node);
+  bool PostponesSuspicion(NodeId node);
+  void SuspectPostponed();
   void Trust(NodeId node);
   void DetachFormer(NodeId node, Incarnation incarnation);
   void DetachIfFormer(SessionId session, SessionEpoch epoch);
@@ -193,7 +195,8 @@ class QueueLeader {
   };
   absl::btree_map<NodeId, Lives> lives_;  // Known incarnations.
   absl::btree_set<NodeId> suspected_;
-  absl::btree_map<NodeId, raft::LogTime> detach_at_;  // See FailoverRules::detach_after.
+  absl::btree_map<NodeId, raft::LogTime> suspect_at_;  // See PostponesSuspicion().
+  absl::btree_map<NodeId, raft::LogTime> detach_at_;   // See FailoverRules::detach_after.
   ContentReader reader_;
   std::vector<Proposal> batch_;  // Proposed at the end of this pass.
   // Proposed requests that expect an answer, and the proposed Tick. Ordered by index.

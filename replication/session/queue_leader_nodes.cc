@@ -7,6 +7,15 @@
 #include "replication/session/queue_leader.h"
 
 namespace warren::replication {
+namespace {
+
+// Pending entries may still deliver to the active consumer.
+bool MayHoldMessages(const queue::ConsumerView& consumer) {
+  return !consumer.cancelled && !consumer.consumer.number.IsNone() &&
+         (consumer.unsettled > 0 || (consumer.active && !consumer.auto_settle));
+}
+
+}  // namespace
 
 void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
   if (incarnation != Incarnation()) {
@@ -15,7 +24,7 @@ void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
   }
   switch (news) {
     case NodeNews::kSuspected:
-      Suspect(node);
+      if (!PostponesSuspicion(node)) Suspect(node);
       return;
     case NodeNews::kTrusted:
     case NodeNews::kRestarted:
@@ -24,6 +33,29 @@ void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
       return;
     case NodeNews::kBroken:
       return;  // The node's sessions notice that too, and attach again.
+  }
+}
+
+// Replacing a single active consumer ends its session; see DetachOvertaken(). A broken connection
+// or a short pause must not do that.
+bool QueueLeader::PostponesSuspicion(NodeId node) {
+  constexpr absl::Duration kGrace = absl::Seconds(5);
+  if (!machine_->config().single_active_consumer || suspected_.contains(node)) return false;
+  const auto is_affected = [&](const queue::ConsumerView& consumer) {
+    return MayHoldMessages(consumer) && IsOfNode(consumer.consumer.session, node);
+  };
+  if (std::ranges::any_of(machine_->ListConsumers(), is_affected))
+    suspect_at_.try_emplace(node, FromNow(kGrace));
+  return suspect_at_.contains(node);
+}
+
+void QueueLeader::SuspectPostponed() {
+  for (const auto& [node, at] : std::exchange(suspect_at_, {})) {
+    if (group_->Clock() < at) {
+      suspect_at_.emplace(node, at);
+    } else {
+      Suspect(node);
+    }
   }
 }
 
@@ -65,6 +97,7 @@ void QueueLeader::DetachFenced() {
 
 // Also applies to trusted sessions, for the same reason.
 void QueueLeader::Trust(NodeId node) {
+  suspect_at_.erase(node);
   detach_at_.erase(node);
   if (suspected_.erase(node) > 0) DetachOvertaken(/*has_new_consumer=*/false);
   for (const queue::SessionView& view : machine_->ListSessions()) {
@@ -131,8 +164,7 @@ void QueueLeader::DetachOvertaken(bool has_new_consumer) {
     for (const queue::ConsumerView& consumer : machine_->ListConsumers(view.session)) {
       if (consumer.cancelled || consumer.consumer.number.IsNone()) continue;
       has_successor |= !is_suspected;
-      // Pending entries may still deliver to the active consumer.
-      may_hold |= consumer.unsettled > 0 || (consumer.active && !consumer.auto_settle);
+      may_hold |= MayHoldMessages(consumer);
     }
     if (is_suspected && may_hold)
       overtaken.push_back({.session = view.session, .epoch = view.epoch});
@@ -156,6 +188,10 @@ void QueueLeader::DetachSuspectedRivals(SessionId own, const queue::AttachConsum
 }
 
 void QueueLeader::SuspectUnclaimed() {
+  if (!suspect_at_.empty()) {  // A successor would overtake the messages of that node.
+    unclaimed_at_ = suspect_at_.begin()->second + 1;
+    return;
+  }
   for (const queue::SessionView& view : machine_->ListSessions()) {
     if (view.suspected_since.has_value() || sessions_.Find(view.session) != nullptr) continue;
     Housekeep(queue::SuspectSession{.session = view.session});

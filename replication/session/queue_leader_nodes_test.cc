@@ -58,6 +58,31 @@ TEST_F(QueueLeaderTest, AnExclusiveConsumerOfASuspectedNodeIsReplaced) {
   EXPECT_TRUE(consume(2));
 }
 
+TEST_F(QueueLeaderTest, ASingleActiveConsumerOutlastsOnlyAShortSuspicion) {
+  Attach(1);
+  queue::QueueConfig config;
+  config.single_active_consumer = true;
+  replica_.OnMessage(kNode, NodeId(1),
+                     Request{.id = RequestId(1), .shard = 3, .what = queue::Configure{config}});
+  Say(ConsumerOf(Stamp(1, 1), 1, 1));
+  const SessionId other(78);
+  replica_.OnMessage(NodeId(3), NodeId(1), AttachOf(other, 1));
+  group_.Commit(replica_);
+  replica_.OnMessage(NodeId(3), NodeId(1), ConsumerOf(StampFor(other, 1, 1), 1, 1));
+  group_.Commit(replica_);
+  const auto is_replaced_after = [&](NodeNews news, uint64_t seconds) {
+    replica_.OnNode(kNode, news, Incarnation(1));
+    group_.now = group_.now + seconds * queue::kSecond;
+    replica_.OnDeadline();
+    group_.Commit(replica_);
+    return replica_.machine().ListConsumers(other).at(0).active;
+  };
+  EXPECT_FALSE(is_replaced_after(NodeNews::kSuspected, 2));
+  EXPECT_FALSE(is_replaced_after(NodeNews::kTrusted, 10));
+  EXPECT_TRUE(is_replaced_after(NodeNews::kSuspected, 6));
+  EXPECT_EQ(replica_.machine().GetCounts().sessions, 1u);
+}
+
 TEST_F(QueueLeaderTest, NewLeaderDetachesSessionsOfEarlierLives) {
   SessionIds former(kNode, Incarnation(1));
   SessionIds present(kNode, Incarnation(2));
