@@ -278,6 +278,20 @@ TEST_F(DeadLetterPublisherTest, FullTargetCausesNoFurtherCopiesInTheOthers) {
   EXPECT_EQ(counts(kTarget).total(), 2u);
 }
 
+TEST(ServedTargetsTest, OnlyASourceWithManyRecentRefusalsWaits) {
+  const raft::GroupId large(1), small(2), target(3);
+  const base::MonotonicTime now;
+  ServedTargets served;
+  served.Put({small, queue::OrderKey(1)}, {target}, now);
+  for (uint64_t key = 1; key <= 40'000; ++key)
+    served.Put({large, queue::OrderKey(key)}, {target}, now);
+  const queue::OrderKey next(50'000);
+  EXPECT_TRUE(served.MustWait({large, next}, now));
+  EXPECT_FALSE(served.MustWait({large, queue::OrderKey(1)}, now));
+  EXPECT_FALSE(served.MustWait({small, next}, now));
+  EXPECT_FALSE(served.MustWait({large, next}, now + absl::Minutes(2)));
+}
+
 TEST_F(DeadLetterPublisherTest, SiteThatHandsOverLeavesDeadLettersInTheirQueue) {
   Apply(Declare("careful", {{"x-queue-type", "quorum"},
                             {"x-message-ttl", 1000},

@@ -42,9 +42,15 @@ class ServedTargets {
     Targets targets;
     base::MonotonicTime tried_at;
   };
+  struct Source {
+    size_t bytes = 0;
+    base::MonotonicTime refused_at;  // When a target last refused one of its letters.
+  };
   static size_t BytesOf(const Entry& entry);
+  void Release(raft::GroupId source, const Entry& entry);
 
   std::map<std::pair<raft::GroupId, queue::OrderKey>, Entry> entries_;
+  std::map<raft::GroupId, Source> sources_;  // Those with entries.
   size_t bytes_ = 0;
   base::MonotonicTime next_sweep_;
 };
