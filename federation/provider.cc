@@ -63,6 +63,19 @@ std::string RevisionOf(const FederationLink& link) {
   return absl::StrFormat("%016x", broker::StableHash(all));
 }
 
+// The link acts for the user who has chosen its settings, unless that is an administrator.
+void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
+  const auto is_administrator = [&topology](const std::string& user) {
+    return user.empty() || broker::IsCatalogAdministrator(topology, user);
+  };
+  if (is_administrator(upstream->user)) {
+    if (is_administrator(upstream->set_user)) return;
+    upstream->user = upstream->set_user;
+  }
+  upstream->publisher = upstream->user;
+  upstream->ack_mode = cluster::LinkAckMode::kOnConfirm;  // A refused message must stay upstream.
+}
+
 // Returns whether a running link can keep its old data. Requires: the ids and revisions are equal.
 bool IsSame(const FederationLink& a, const FederationLink& b) {
   if (a.kind == Kind::kQueue) {
@@ -148,8 +161,7 @@ struct FederationProvider::Listing {
     link.vhost = vhost->record().name;
     link.object = object;
     link.upstream = upstream;
-    if (!broker::IsCatalogAdministrator(*topology, upstream.user))
-      link.upstream.publisher = upstream.user;
+    LimitToOwners(*topology, &link.upstream);
     link.cluster = cluster;
     link.federation_name = federation_name;
     links.push_back(std::make_shared<const Data>(std::move(link)));

@@ -82,6 +82,7 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   Upstream upstream;
   upstream.name = selected.element.upstream;
   upstream.user = selected.user;
+  upstream.set_user = selected.set_user;
   upstream.uris = keys.uris;
   upstream.is_paused = keys.is_paused;
   upstream.rate_limit = keys.rate_limit;
@@ -96,8 +97,9 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
     Choose(over.queue, keys.queue, &upstream.object);
   }
   const bool is_exchange = kind == Kind::kExchange;
+  const bool is_own_set = selected.set_user.empty() || selected.set_user == selected.user;
   const bool is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
-                        ((is_exchange ? over.exchange : over.queue) && !selected.is_in_foreign_set);
+                        ((is_exchange ? over.exchange : over.queue) && is_own_set);
   upstream.is_other_object = (keys.exchange || keys.queue) && !is_named;
   upstream.consumer_tag = absl::StrCat("federation-link-", upstream.name);
   Choose(over.consumer_tag, keys.consumer_tag, &upstream.consumer_tag);
@@ -152,8 +154,7 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
     selection.upstreams.push_back({.element = std::move(element),
                                    .user = parameter->user,
                                    .keys = *keys,
-                                   .is_in_foreign_set = set != nullptr && !set->user.empty() &&
-                                                        set->user != parameter->user});
+                                   .set_user = set == nullptr ? "" : set->user});
   }
   return selection;
 }

@@ -30,6 +30,7 @@ struct Upstream {
   std::string user;
   // The user whose permissions apply in this cluster. Empty for an administrator: all permissions.
   std::string publisher;
+  std::string set_user;  // See SelectedUpstream.
   base::SecretList uris;
   std::string object;            // The name of the upstream exchange or queue.
   bool is_other_object = false;  // `user` has named an exchange or a queue, but not this one.
@@ -64,7 +65,7 @@ struct SelectedUpstream {
   cluster::UpstreamSetElement element;
   std::string user;  // The user who set the upstream.
   cluster::UpstreamKeys keys;
-  bool is_in_foreign_set = false;  // Another user has set the upstream set.
+  std::string set_user{};  // The user who set the upstream set. Empty without a set.
 };
 struct Selection {
   std::vector<SelectedUpstream> upstreams;

@@ -60,7 +60,7 @@ absl::Status LinkAccess::Restrict(const Endpoint& endpoint, const broker::Topolo
     };
     return absl::OkStatus();
   }
-  if (endpoint.is_confined && target->acts_for && options.vhost != endpoint.vhost) {
+  if (endpoint.is_confined && target->is_local && options.vhost != endpoint.vhost) {
     return absl::PermissionDeniedError(
         absl::StrCat("the upstream names another exchange or queue of the vhost '", options.vhost,
                      "'; define an upstream for this one"));

@@ -90,12 +90,15 @@ class FederationRightsTest(WithMaker):
         self.await_error("the upstream names another exchange or queue", links=2)
         await_that(lambda: [row.get("exchange") for row in self.node.api("GET", "/federation-links")[1]
                             if row["status"] == "running"] == ["news"], "the link of the exchange runs")
+        self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "news", "expires": 10 ** 9}]})
+        self.as_maker("PUT", "/exchanges/own/loot", {"type": "fanout"})
+        self.await_error("NOT_ALLOWED")  # The link of this exchange acts for the user of the set.
 
     def test_a_link_publishes_with_the_permissions_of_its_owner(self):
         far = self.enterContext(Node("far"))
         for client in (far.client(), self.client()):
             client.ask("queue.declare", {"queue": "orders", "durable": True})
-        value = {"uri": far.uri + "/%2F", "all-queues": "drain", "trust-user-id": True, "reconnect-delay": 1}
+        value = {"uri": far.uri + "/%2F", "all-queues": "drain", "trust-user-id": True, "reconnect-delay": 1, "ack-mode": "on-publish"}
         self.assertEqual(self.as_maker("PUT", "/parameters/federation-upstream/own/far", {"value": value})[0], 201)
         far.client().publish_confirmed("orders", [b"plain"])
         await_that(lambda: self.node.rows("list_queues", "-p", "own", "messages") == [{"messages": 1}], "it arrives")
@@ -104,6 +107,7 @@ class FederationRightsTest(WithMaker):
         self.node.api("DELETE", f"/users/{MAKER[0]}")
         self.await_error("does not exist any more")
         self.assertEqual(self.node.rows("list_queues", "-p", "own", "messages"), [{"messages": 1}])
+        await_that(lambda: far.rows("list_queues", "messages") == [{"messages": 1}], "the forged message waits")
 
 
 class RightsTest(WithMaker):
