@@ -147,6 +147,19 @@ class CopyTest(unittest.TestCase):
                 sites.switchover()
             self.assertNotEqual(east.attempt("authenticate_user", "keeper", "leaked").returncode, 0, revoke)
 
+    def test_a_site_copies_the_demotion_of_the_other_sites_kept_user(self):
+        sites = self.enterContext(Sites(paired=False))
+        east, west = sites.east.node, sites.west.node
+        for node in (east, west):
+            node.ctl("add_user", "zoe", f"password-of-{node.name}")
+            node.ctl("set_user_tags", "zoe", "administrator")
+        sites.pair("--keep-user", "zoe")
+        sites.switchover()
+        west.ctl("set_user_tags", "zoe")
+        sites.await_copy()
+        self.assertIn({"user": "zoe", "tags": []}, east.rows("list_users"))
+        east.ctl("authenticate_user", "zoe", "password-of-east1")
+
     def test_a_policy_excludes_the_messages_of_a_queue(self):
         sites = self.enterContext(Sites())
         for queue in ("never", "later"):

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/queue_type_change.h"
@@ -102,10 +103,17 @@ constexpr char kSourceIdParameter[] = "internal_source_id";
 // the roles change, this record must not undo a deletion or a new password at the other site.
 constexpr char kOwnUserParameter[] = "internal_own_user";
 
-// Includes the salt, so that a new password at the active site makes it an ordinary user.
-std::string MarkOf(const User& user) {
+// The mark begins with the name and the salt, so that a new password at the active site makes it an
+// ordinary user. The rest shows whether that site has changed the tags or the limits.
+std::string StartOfMark(const User& user) {
   return absl::StrCat("\"", absl::BytesToHexString(user.name + user.password.bytes.substr(0, 4)),
-                      "\"");
+                      " ");
+}
+
+std::string MarkOf(const User& user) {
+  const std::string rights =
+      EncodeCommand(PutUser{user.name, std::nullopt, user.tags, user.limits});
+  return absl::StrCat(StartOfMark(user), base::Crc32c(rights), "\"");
 }
 
 std::string OwnUserMarkIn(const State& state) {
@@ -251,8 +259,12 @@ class Differences {
 
   Steps Additions() {
     ForEachDifferent(wanted_.users(), own_.users(), [this](const User& user) {
-      const bool is_kept = user.name == site_.kept_user && own_.FindUser(user.name) != nullptr;
-      if (!is_kept && !IsOwnUserOfSource(user)) AddPut(user, &steps_);
+      const auto* const own = own_.FindUser(user.name);
+      if (own != nullptr && user.name == site_.kept_user) return;
+      if (!IsOwnUserOfSource(user)) return AddPut(user, &steps_);
+      if (own != nullptr && MarkOf(user) != OwnUserMarkIn(wanted_) &&
+          ((*own)->tags != user.tags || (*own)->limits != user.limits))
+        steps_.emplace_back(PutUser{user.name, std::nullopt, user.tags, user.limits});
     });
     MarkKeptUser();
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
@@ -274,7 +286,7 @@ class Differences {
  private:
   // A restore, which has no role, adds all users.
   bool IsOwnUserOfSource(const User& user) const {
-    return site_.role != SiteRole::kAlone && MarkOf(user) == OwnUserMarkIn(wanted_);
+    return site_.role != SiteRole::kAlone && OwnUserMarkIn(wanted_).starts_with(StartOfMark(user));
   }
 
   bool IsLeftOut(const std::string& user) const {
