@@ -84,7 +84,7 @@ std::string_view NameForPermissions(std::string_view queue) {
 }
 
 std::string CatchUpParameterName(const Queue& queue) {
-  return absl::StrCat(kRestoreParameterPrefix, "catch_up_", queue.group.value());
+  return absl::StrCat(kCatchUpParameterPrefix, queue.group.value());
 }
 
 }  // namespace warren::cluster

@@ -13,8 +13,9 @@
 namespace warren::cluster {
 
 // Each record is a global parameter, whose name begins with this text. So it needs no version of
-// the protocol, and is neither exported nor copied. See docs/formats/catalog.md.
+// the protocol, and is neither exported nor restored. See docs/formats/catalog.md.
 inline constexpr char kRestoreParameterPrefix[] = "internal_restore_";
+inline constexpr char kCatchUpParameterPrefix[] = "internal_restore_catch_up_";
 
 struct UnfinishedRestore {
   // Messages on this route may lack a queue only because the restore has not added it yet.

@@ -81,10 +81,15 @@ std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
   context.LookAtState([&](const cluster::State& state) {
     for (const auto& [vhost, content] : state.vhosts()) {
       for (const auto& [name, queue] : content.queues) {
-        const std::optional<std::string> held_for = cluster::HeldFor(*queue);
+        const std::string shortened(cluster::NameForPermissions(name));
+        const bool is_restored = queue->user.starts_with("restore ") && !queue->copy_of &&
+                                 name == cluster::HoldingQueueName(shortened) &&
+                                 content.queues.contains(shortened);
+        const std::optional<std::string> held_for =
+            is_restored ? shortened : cluster::HeldFor(*queue);
         if (!held_for || !scope.Includes(vhost, *held_for)) continue;
         const auto* const target = state.FindQueue(vhost, *held_for);
-        found.push_back({queue, *held_for, target == nullptr ? nullptr : *target});
+        found.push_back({queue, *held_for, target == nullptr ? nullptr : *target, is_restored});
       }
     }
   });
@@ -97,8 +102,8 @@ std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
                                                 uint64_t after) {
   std::vector<HoldingQueue> holders = FindHoldingQueues(context, scope);
   std::erase_if(holders, [&](const HoldingQueue& holder) {
-    return holder.target == nullptr || holder.target->copy_of || !scope.HasAdded(*holder.target) ||
-           holder.queue->group.value() <= after;
+    return holder.is_restored || holder.target == nullptr || holder.target->copy_of ||
+           !scope.HasAdded(*holder.target) || holder.queue->group.value() <= after;
   });
   std::ranges::sort(holders, {}, [](const HoldingQueue& holder) { return holder.queue->group; });
   return holders;

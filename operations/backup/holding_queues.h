@@ -18,6 +18,7 @@ struct HoldingQueue {
   broker::QueuePointer queue{};
   std::string target_name{};
   broker::QueuePointer target{};  // Null if it is missing.
+  bool is_restored = false;       // It comes from a backup that was taken during a restore.
 };
 struct HandOver {
   HoldingQueue holder{};  // Its target must exist.

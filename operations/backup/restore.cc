@@ -294,12 +294,14 @@ class Restoring {
     return reply.state() == RestoreReply::STATE_FILLING;
   }
 
-  // Returns whether the holding queue is gone. If this site was promoted during the restore, the
-  // target exists, but only the holding queue has its bindings.
+  // Returns whether the holding queue is gone. If a promotion or a backup happened during a
+  // restore, the target exists, but only the holding queue has its bindings.
   absl::StatusOr<bool> Close(const HoldingQueue& holder) {
-    if (holder.target == nullptr || !cluster::WasDeclaredEmpty(*holder.target))
+    if (holder.target == nullptr ||
+        !(holder.is_restored || cluster::WasDeclaredEmpty(*holder.target)))
       return CloseHoldingQueue(context_, holder, by_);
-    if (step_.scope().time().empty() && !Aborts()) return false;  // Nothing was restored.
+    if (holder.target->copy_of || (step_.scope().time().empty() && !Aborts()))
+      return false;  // Not filled yet.
     WARREN_RETURN_IF_ERROR(
         HandOverWithOwnBindings(context_, holder, RecordOfRestore(step_.scope()), by_));
     bool is_gone = false;

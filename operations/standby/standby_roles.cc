@@ -144,12 +144,12 @@ absl::Status CheckSwitchover(const Context& context) {
   if (status.role() != cluster::SiteRoleName(SiteRole::kStandby))
     return absl::OkStatus();  // RequestSwitchover() explains the other roles.
   if (status.is_healthy()) {
-    const std::vector<IncompleteQueue> unfilled = FindUnfilledQueues(context);
-    if (unfilled.empty()) return absl::OkStatus();
+    // An older active site sends no records of its restores.
+    if (!context.broker.topology()->HasRestores() && FindUnfilledQueues(context).empty())
+      return absl::OkStatus();
     return absl::FailedPreconditionError(
-        absl::StrCat("the active site has not finished the restore of queue '",
-                     unfilled.front().name(), "' in vhost '", unfilled.front().vhost(),
-                     "'; repeat that restore there, or run `restore --abort`"));
+        "the active site has not finished the restore of a backup; repeat that restore there, or "
+        "run `restore --abort`");
   }
   return absl::FailedPreconditionError(absl::StrCat(
       "a switchover needs a standby that follows. ", status.summary(),

@@ -133,9 +133,38 @@ class RestoreTest(_Test):
         self.assertEqual([row["name"] for row in sites.failover()["incomplete_queues"]], ["orders"])
         west.ctl("restore", self.target, "--queue", "orders", code=69)  # It exists.
         self.assertEqual(_send(west, "shop", "refund", b"between").next(TIMEOUT).name, "basic.ack")
-        west.ctl("restore", self.target, "--queue", "orders", "--append")
+        west.ctl("restore", self.target, "--append")  # The interrupted command.
         self.assertEqual(_outcome(west, "shop", "refund"), "basic.ack")
         self.assertEqual(bodies(west, "orders"), [b"old", b"before", b"between", b"new"])
+
+    def test_a_standby_and_a_backup_know_of_a_restore_that_is_still_reading(self):
+        sites = self.enterContext(Sites())
+        self.node, west = sites.east.node, sites.west.node
+        self.back_up_shop()
+        self.node.ctl("delete_queue", "orders")
+        with self.paused_append(self.node) as errors:
+            self.node.ctl("backup", self.folder / "other", code=69)
+            sites.await_copy()
+            self.assertIn("has not finished the restore", west.attempt("standby", "switchover").stderr)
+            sites.east.kill()
+            errors.read()
+        sites.failover()
+        self.assertEqual(_outcome(west, "", "orders"), "basic.nack")
+        west.ctl("restore", self.target, "--append")
+        self.assertNotIn("unfinished_restore", _findings(west))
+
+    def test_a_restored_holding_queue_passes_its_messages_and_bindings_on(self):
+        self.back_up_shop()
+        self.node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(self.node):
+            pass
+        self.assertEqual(_send(self.node, "shop", "refund", b"held").next(TIMEOUT).name, "basic.ack")
+        self.node.ctl("backup", self.folder / "other", code=69)
+        new = self.enterContext(Node())
+        new.ctl("restore", self.folder / "other")
+        self.assertEqual(_outcome(new, "shop", "refund"), "basic.ack")
+        self.assertEqual(bodies(new, "orders"), [b"held", b"new"])
+        self.assertNotIn("unfinished_restore", _findings(new))
 
     def test_a_consumer_learns_that_its_queue_is_being_restored(self):
         self.back_up_shop()

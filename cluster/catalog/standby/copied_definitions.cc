@@ -13,6 +13,7 @@
 #include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/queue_type_change.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/unfinished_restore.h"
 #include "replication/transport/hello.h"
 
 namespace warren::cluster {
@@ -121,10 +122,15 @@ std::string OwnUserMarkIn(const State& state) {
   return found == state.global_parameters().end() ? "" : found->second->value_json;
 }
 
+// A promoted standby must continue to refuse the messages for which a restore has no queues yet.
+bool IsRestoreRecord(const std::string& name) {
+  return name.starts_with(kRestoreParameterPrefix) && !name.starts_with(kCatchUpParameterPrefix);
+}
+
 // Returns whether a standby has this global parameter as its source has it.
 bool IsCopied(const std::string& name) {
   return !IsLocalParameter(name) || name == kStaticShovelsPausedParameter ||
-         name.starts_with(kLinkPositionParameterPrefix);
+         name.starts_with(kLinkPositionParameterPrefix) || IsRestoreRecord(name);
 }
 
 // Returns nothing for a global parameter that is not sent.
@@ -252,7 +258,8 @@ class Differences {
       if (user.name != site_.kept_user) steps_.emplace_back(DeleteUser{user.name});
     });
     ForEachMissing(own_.global_parameters(), wanted_.global_parameters(), [this](const auto& each) {
-      if (IsCopied(each.name)) steps_.emplace_back(DeleteGlobalParameter{each.name});
+      if (IsCopied(each.name) || each.name.starts_with(kCatchUpParameterPrefix))
+        steps_.emplace_back(DeleteGlobalParameter{each.name});
     });
     return std::move(steps_);
   }
@@ -269,6 +276,7 @@ class Differences {
     MarkKeptUser();
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
                      [this](const auto& each) {
+                       if (site_.role == SiteRole::kAlone && IsRestoreRecord(each.name)) return;
                        if (IsCopied(each.name) || each.name == kFormerNamesParameter)
                          steps_.emplace_back(PutGlobalParameter{each});
                      });
