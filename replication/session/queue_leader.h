@@ -169,6 +169,7 @@ class QueueLeader {
   void Suspect(NodeId node);
   bool PostponesSuspicion(NodeId node);
   void SuspectPostponed();
+  bool IsActiveHolder(SessionId session) const;
   void Trust(NodeId node);
   void DetachFormer(NodeId node, Incarnation incarnation);
   void DetachIfFormer(SessionId session, SessionEpoch epoch);

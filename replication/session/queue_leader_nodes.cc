@@ -9,9 +9,13 @@
 namespace warren::replication {
 namespace {
 
+bool IsSubscribed(const queue::ConsumerView& consumer) {
+  return !consumer.cancelled && !consumer.consumer.number.IsNone();
+}
+
 // Pending entries may still deliver to the active consumer.
 bool MayHoldMessages(const queue::ConsumerView& consumer) {
-  return !consumer.cancelled && !consumer.consumer.number.IsNone() &&
+  return IsSubscribed(consumer) &&
          (consumer.unsettled > 0 || (consumer.active && !consumer.auto_settle));
 }
 
@@ -63,12 +67,22 @@ void QueueLeader::SuspectPostponed() {
 // pending.
 void QueueLeader::Suspect(NodeId node) {
   suspected_.insert(node);
+  const auto suspect = [&](bool holders) {
+    for (const queue::SessionView& view : machine_->ListSessions()) {
+      if (!IsOfNode(view.session, node) || IsActiveHolder(view.session) != holders) continue;
+      Housekeep(queue::SuspectSession{.session = view.session});
+      if (const auto delay = Rules().detach_after) detach_at_.try_emplace(node, FromNow(*delay));
+    }
+  };
+  suspect(/*holders=*/false);  // Otherwise a waiting consumer of this node could get the messages.
   DetachOvertaken(/*has_new_consumer=*/false);
-  for (const queue::SessionView& view : machine_->ListSessions()) {
-    if (!IsOfNode(view.session, node)) continue;
-    Housekeep(queue::SuspectSession{.session = view.session});
-    if (const auto delay = Rules().detach_after) detach_at_.try_emplace(node, FromNow(*delay));
-  }
+  suspect(/*holders=*/true);
+}
+
+// Returns whether the session may have messages of a single active consumer.
+bool QueueLeader::IsActiveHolder(SessionId session) const {
+  return machine_->config().single_active_consumer &&
+         std::ranges::any_of(machine_->ListConsumers(session), MayHoldMessages);
 }
 
 FailoverRules QueueLeader::Rules() const {
@@ -110,7 +124,11 @@ void QueueLeader::Trust(NodeId node) {
 // Ends the sessions of earlier incarnations of the node, which no process uses any more.
 void QueueLeader::DetachFormer(NodeId node, Incarnation incarnation) {
   if (incarnation == Incarnation()) return;
-  for (const queue::SessionView& view : machine_->ListSessions()) {
+  // Each waiting consumer that got the returned messages would count another failed delivery.
+  std::vector<queue::SessionView> views = machine_->ListSessions();
+  std::stable_partition(views.begin(), views.end(),
+                        [this](const auto& each) { return !IsActiveHolder(each.session); });
+  for (const queue::SessionView& view : views) {
     if (!SessionIds::IsOfOtherLife(view.session, node, incarnation)) continue;
     const LeaderSession* session = sessions_.Find(view.session);
     // Belongs to another node with the same hash.
@@ -159,15 +177,12 @@ void QueueLeader::DetachOvertaken(bool has_new_consumer) {
   bool has_successor = has_new_consumer;
   std::vector<queue::DetachSession> overtaken;
   for (const queue::SessionView& view : machine_->ListSessions()) {
-    const bool is_suspected = IsOfSuspectedNode(view.session);
-    bool may_hold = false;
-    for (const queue::ConsumerView& consumer : machine_->ListConsumers(view.session)) {
-      if (consumer.cancelled || consumer.consumer.number.IsNone()) continue;
-      has_successor |= !is_suspected;
-      may_hold |= MayHoldMessages(consumer);
-    }
-    if (is_suspected && may_hold)
+    if (IsOfSuspectedNode(view.session) && IsActiveHolder(view.session)) {
       overtaken.push_back({.session = view.session, .epoch = view.epoch});
+      continue;
+    }
+    // A suspected one counts too, because its session may return before the holder's.
+    has_successor |= std::ranges::any_of(machine_->ListConsumers(view.session), IsSubscribed);
   }
   if (!has_successor) return;
   for (const queue::DetachSession& detach : overtaken) Housekeep(detach);

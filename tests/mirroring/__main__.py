@@ -286,7 +286,7 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: not a.rows("list_queues", "name"), "the queue is deleted", every=0.5)
 
     def test_the_successor_of_a_failed_single_active_consumer_gets_its_messages_first(self):
-        nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1h"}))
+        nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1h", "shards": 4}))
         a, b, c = nodes.values()
         mirror(a, ALL)
         declare(a, "shared")
@@ -309,6 +309,7 @@ class FailureTest(unittest.TestCase):
             a.client().publish_confirmed(name, bodies(0, 4))
             failing.append(consume(b, name))
             self.assertEqual([failing[-1].next().body for _ in range(2)], bodies(0, 2))
+            failing += [consume(b, name) for _ in range(4)]  # They wait, with the sessions of other shards.
         waiting = [consume(c, name) for name in ("leader-stays", "leader-fails", *others)]
         await_replicas(a, homes, "abc")
         nodes.await_votes()
