@@ -76,6 +76,16 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
   upstream->ack_mode = cluster::LinkAckMode::kOnConfirm;  // A refused message must stay upstream.
 }
 
+// The name of an upstream queue ends with VHOST:EXCHANGE, as in RabbitMQ. Both can contain colons.
+bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
+  if (link.kind != Kind::kExchange) return false;
+  for (size_t at = link.object.find(':'); at != std::string::npos;
+       at = link.object.find(':', at + 1)) {
+    if (topology.FindVhost(link.vhost + ":" + link.object.substr(0, at)) != nullptr) return true;
+  }
+  return false;
+}
+
 // Returns whether a running link can keep its old data. Requires: the ids and revisions are equal.
 bool IsSame(const FederationLink& a, const FederationLink& b) {
   if (a.kind == Kind::kQueue) {
@@ -280,7 +290,11 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   const bool is_inherited =
       listed_->FindGlobalParameter(cluster::kFederationNameParameter) != nullptr;
   const bool may_be_foreign = !now.was_in_use || (upstream.is_paused && is_inherited);
-  if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
+  if (MayShareUpstreamQueue(*listed_, *data)) {
+    spec.source.refusal =
+        "the upstream queue could belong to another vhost; use an exchange whose name has no colon";
+    spec.revision += " refused";
+  } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
     spec.source_objects = exchange->federation_name;
     if (!may_be_foreign) AddCleanups(*exchange, former_names, &spec);
   }

@@ -137,8 +137,9 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
   if (!elements.ok()) return {.upstreams = {}, .is_complete = false};
   const std::string* const set_name = TextOf(policy, kSet);
   const cluster::Parameter* const set =
-      set_name == nullptr ? nullptr
-                          : vhost.FindParameter(cluster::kUpstreamSetComponent, *set_name);
+      set_name == nullptr || *set_name == kAll
+          ? nullptr
+          : vhost.FindParameter(cluster::kUpstreamSetComponent, *set_name);
   for (UpstreamSetElement& element : *elements) {
     const cluster::Parameter* const parameter =
         vhost.FindParameter(cluster::kUpstreamComponent, element.upstream);

@@ -66,6 +66,7 @@ struct Endpoint {
   // The link reads another object than `user` has named, so it cannot act for `user` outside
   // `vhost`.
   bool is_confined = false;
+  std::string refusal{};  // If it is not empty, each attempt fails with this reason.
 };
 
 // Base class of the immutable settings that a component passes to its LinkLogic.

@@ -52,6 +52,7 @@ absl::Status LinkAccess::CheckHttpAddress(const std::string& address) const {
 
 absl::Status LinkAccess::Restrict(const Endpoint& endpoint, const broker::Topology& topology,
                                   Target* target) const {
+  if (!endpoint.refusal.empty()) return absl::PermissionDeniedError(endpoint.refusal);
   amqp::client::ConnectionOptions& options = target->http ? target->http->options : target->options;
   options.check_file = [rules = *this](const std::string& path) { return rules.CheckFile(path); };
   if (target->http) {

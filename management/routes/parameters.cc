@@ -56,9 +56,16 @@ Rows Parameters(const Context& context, const Request& request) {
     if (!IsWanted(request, vhost->record().name, "vhost-limits", "limits")) continue;
     if (auto row = LimitsParameter(vhost->record())) limits.push_back(*std::move(row));
   }
+  // With the password of another user's link, the caller would have all rights of that login.
+  const bool sees_all = request.IsAdministrator();
   return {.size = found.size() + limits.size(),
-          .make = [found, limits](size_t row, const Columns&) {
-            return row < found.size() ? ParameterRow(*found[row]) : limits[row - found.size()];
+          .make = [found, limits, sees_all, caller = broker::OwnerName(*request.caller.principal)](
+                      size_t row, const Columns&) {
+            if (row >= found.size()) return limits[row - found.size()];
+            json::object shown = ParameterRow(*found[row]);
+            if (!sees_all && found[row]->user != caller)
+              shown["value"] = cluster::WithoutUriSecretsIn(std::move(shown["value"]));
+            return shown;
           }};
 }
 

@@ -94,6 +94,19 @@ class FederationRightsTest(WithMaker):
         self.as_maker("PUT", "/exchanges/own/loot", {"type": "fanout"})
         self.await_error("NOT_ALLOWED")  # The link of this exchange acts for the user of the set.
 
+    def test_an_exchange_cannot_take_the_upstream_queue_of_another_vhost(self):
+        self.node.ctl("add_vhost", "own:prod")
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "news", '{"uri": "amqp:///other", "exchange": "amq.fanout"}')
+        self.as_maker("PUT", "/exchanges/own/prod:x", {"type": "fanout"})
+        self.as_maker("PUT", "/policies/own/p", {"pattern": "^prod", "definition": {"federation-upstream": "news"}})
+        self.await_error("could belong to another vhost")
+
+    def test_a_policymaker_reads_only_the_passwords_of_its_own_links(self):
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "theirs", '{"uri": "amqp://fed:canary@/other"}')
+        self.as_maker("PUT", "/parameters/federation-upstream/own/mine", {"value": {"uri": "amqp://me:known@far.invalid"}})
+        shown = str(self.as_maker("GET", "/parameters")[1])
+        self.assertEqual(("theirs" in shown, "canary" in shown, "known" in shown), (True, False, True))
+
     def test_a_link_publishes_with_the_permissions_of_its_owner(self):
         far = self.enterContext(Node("far"))
         for client in (far.client(), self.client()):

@@ -161,6 +161,7 @@ class VhostTest(FederationTest):
             await_that(lambda: any(part in link["error"] for link in cluster.links()),
                        lambda: f"'{part}' is the error: {cluster.links()}")
         await_error("user 'ann'")
+        cluster.ctl("set_permissions", "-p", "here", "ann", "^$", "^amq.fanout$", "^$")
         cluster.ctl("set_permissions", "-p", "there", "ann", "^federation: ", "^federation: ", "^federation: ")
         await_error("ACCESS_REFUSED")
         cluster.ctl("set_permissions", "-p", "there", "ann", "^federation: ", "^federation: ", "^federation: |^amq")
