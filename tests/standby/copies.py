@@ -155,9 +155,10 @@ class CopyTest(unittest.TestCase):
             node.ctl("set_user_tags", "zoe", "administrator")
         sites.pair("--keep-user", "zoe")
         sites.switchover()
-        west.ctl("set_user_tags", "zoe")
-        sites.await_copy()
-        self.assertIn({"user": "zoe", "tags": []}, east.rows("list_users"))
+        for tags in ((), ("monitoring",), ("administrator",)):  # The last ones are those of the switchover.
+            west.ctl("set_user_tags", "zoe", *tags)
+            sites.await_copy()
+            self.assertIn({"user": "zoe", "tags": []}, east.rows("list_users"))
         east.ctl("authenticate_user", "zoe", "password-of-east1")
 
     def test_a_policy_excludes_the_messages_of_a_queue(self):

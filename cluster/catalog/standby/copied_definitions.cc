@@ -8,7 +8,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
-#include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "cluster/catalog/codec/codec.h"
 #include "cluster/catalog/queue_type_change.h"
@@ -104,17 +103,18 @@ constexpr char kSourceIdParameter[] = "internal_source_id";
 // the roles change, this record must not undo a deletion or a new password at the other site.
 constexpr char kOwnUserParameter[] = "internal_own_user";
 
-// The mark begins with the name and the salt, so that a new password at the active site makes it an
-// ordinary user. The rest shows whether that site has changed the tags or the limits.
-std::string StartOfMark(const User& user) {
+// Includes the salt, so that a new password at the active site makes it an ordinary user.
+std::string MarkOf(const User& user) {
   return absl::StrCat("\"", absl::BytesToHexString(user.name + user.password.bytes.substr(0, 4)),
-                      " ");
+                      "\"");
 }
 
-std::string MarkOf(const User& user) {
-  const std::string rights =
-      EncodeCommand(PutUser{user.name, std::nullopt, user.tags, user.limits});
-  return absl::StrCat(StartOfMark(user), base::Crc32c(rights), "\"");
+// Returns `own` without the tags that `other` lacks, and with the limits that `other` has set.
+User NarrowedTo(const User& other, User own) {
+  std::erase_if(own.tags,
+                [&other](const auto& tag) { return std::ranges::count(other.tags, tag) == 0; });
+  if (other.limits != UserLimits()) own.limits = other.limits;
+  return own;
 }
 
 std::string OwnUserMarkIn(const State& state) {
@@ -269,9 +269,8 @@ class Differences {
       const auto* const own = own_.FindUser(user.name);
       if (own != nullptr && user.name == site_.kept_user) return;
       if (!IsOwnUserOfSource(user)) return AddPut(user, &steps_);
-      if (own != nullptr && MarkOf(user) != OwnUserMarkIn(wanted_) &&
-          ((*own)->tags != user.tags || (*own)->limits != user.limits))
-        steps_.emplace_back(PutUser{user.name, std::nullopt, user.tags, user.limits});
+      if (own != nullptr && NarrowedTo(user, **own) != **own)
+        AddPut(NarrowedTo(user, **own), &steps_);
     });
     MarkKeptUser();
     ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
@@ -294,7 +293,7 @@ class Differences {
  private:
   // A restore, which has no role, adds all users.
   bool IsOwnUserOfSource(const User& user) const {
-    return site_.role != SiteRole::kAlone && OwnUserMarkIn(wanted_).starts_with(StartOfMark(user));
+    return site_.role != SiteRole::kAlone && MarkOf(user) == OwnUserMarkIn(wanted_);
   }
 
   bool IsLeftOut(const std::string& user) const {
