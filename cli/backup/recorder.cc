@@ -14,7 +14,6 @@
 #include "cli/backup/flow_reader.h"
 #include "cli/backup/replay.h"
 #include "cluster/catalog/records/federation_name.h"
-#include "cluster/catalog/unfinished_restore.h"
 #include "standby/copied_queue.h"
 
 namespace warren::backup {
@@ -448,11 +447,7 @@ void Recorder::OnCut(const standby::RoundEnd& end, const standby::Batch& batch) 
 std::vector<std::string> Recorder::UnfilledQueues() const {
   std::vector<std::string> names;
   if (manifest_.is_partial) return names;
-  const auto is_restore = [](const auto& each) {
-    return each.first.starts_with(cluster::kRestoreParameterPrefix);
-  };
-  const auto& parameters = copied_.state().global_parameters();
-  if (std::any_of(parameters.begin(), parameters.end(), is_restore))
+  if (cluster::HasUnfinishedRestore(copied_.state()))
     names.emplace_back("the queues that an unfinished restore will add");
   for (const auto& [vhost, content] : copied_.state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {

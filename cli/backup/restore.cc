@@ -185,7 +185,12 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
     return {status.code(), absl::StrCat(status.message(), "; it is intact up to --time ", time())};
   WARREN_RETURN_IF_ERROR(status);
   report_ = ReportOf(manifest_, *replay_);
-  const bool is_incomplete = std::ranges::any_of(replay_->queues(), &ReplayedQueue::is_incomplete);
+  const bool lacks_queues =
+      !manifest_.is_partial && cluster::HasUnfinishedRestore(replay_->definitions());
+  if (lacks_queues)
+    warnings_.emplace_back("the backup was taken during a restore, and may lack its queues");
+  const bool is_incomplete =
+      lacks_queues || std::ranges::any_of(replay_->queues(), &ReplayedQueue::is_incomplete);
   WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> hidden,
                           archive_.NameHiddenSeries(manifest_, is_incomplete));
   if (options_.vhost && replay_->queues().empty() &&
@@ -292,7 +297,10 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
   job.state = found.state();
   // Only the operator may decide that old messages displace those that were confirmed here.
   const bool is_early = has_early_queues_ && (!found.drops_oldest() || queue.messages == 0);
-  job.appends = manifest_.is_partial || ((options_.appends || is_early) && !job.IsOwn());
+  // The other site was filling it when this one was promoted.
+  const bool is_awaited = job.state == RestoreReply::STATE_OTHER && !found.restore().empty();
+  const bool may_append = options_.appends || is_awaited;
+  job.appends = manifest_.is_partial || ((may_append || is_early) && !job.IsOwn());
   // The records of MQTT refer to their own offsets, and old ones would undo newer ones.
   const bool is_mqtt = job.row->name() == cluster::kMqttStateStream;
   if (is_mqtt && (manifest_.is_partial || (options_.appends && !job.IsOwn()))) {
@@ -310,7 +318,7 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
     scope_.set_keeps_routes(true);
     obstacle = absl::StrCat(" is a part of the unfinished ", found.restore(),
                             "; repeat that restore, or run `restore --abort`");
-  } else if (!job.IsOwn() && !options_.appends && (!is_early || manifest_.is_partial)) {
+  } else if (!job.IsOwn() && !may_append && (!is_early || manifest_.is_partial)) {
     obstacle = " exists; use --as for another name, or --append to add the messages to it";
   } else if (!job.IsOwn() && found.stores_chunks() != queue.stores_chunks()) {
     obstacle = found.stores_chunks() ? " is a stream now; use --as" : " is no stream now; use --as";
@@ -320,7 +328,7 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
     obstacles_.push_back(name + obstacle);
     return false;
   }
-  if (job.appends && is_early && !options_.appends && queue.messages > 0)
+  if (job.appends && is_early && !may_append && queue.messages > 0)
     warnings_.push_back(name + " was declared early; the backup's messages follow those it has");
   if (job.appends && found.drops_oldest())
     warnings_.push_back(name + " drops its oldest messages when it is full");

@@ -58,6 +58,10 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
           absl::StrCat("series ", manifest.series, " ends with incomplete ",
                        NameOfQueue(queue.record->vhost, queue.record->name)));
     }
+    if (!manifest.is_partial && cluster::HasUnfinishedRestore(replay.definitions())) {
+      verdict->warnings.push_back(absl::StrCat("series ", manifest.series,
+                                               " ends during a restore, and may lack its queues"));
+    }
     if (IsStale(replay.cut().time, manifest.last)) {
       verdict->warnings.push_back(absl::StrCat("series ", manifest.series,
                                                " may lack the messages after its last cut, of ",

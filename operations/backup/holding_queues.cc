@@ -21,19 +21,6 @@ constexpr int kCatchUpPassesMax = 10;
 constexpr uint64_t kCaughtUpMessagesMax = 10;
 constexpr size_t kHandOversAtOnce = 8;  // Each has a thread, and a batch of messages in memory.
 
-std::vector<cluster::Binding> BindingsOfHolder(const Context& context,
-                                               const cluster::Queue& holder) {
-  std::vector<cluster::Binding> bindings;
-  context.LookAtState([&](const cluster::State& state) {
-    const cluster::VhostContent* const vhost = state.FindVhost(holder.vhost);
-    if (vhost == nullptr) return;
-    for (const auto& binding :
-         vhost->bindings.ToDestination(cluster::DestinationKind::kQueue, holder.name))
-      bindings.push_back(*binding);
-  });
-  return bindings;
-}
-
 // Removals come last, or an auto-delete exchange could lose its last binding.
 absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holder,
                              std::vector<cluster::Step> steps, broker::Auditor* by) {
@@ -74,6 +61,19 @@ absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder
 }
 
 }  // namespace
+
+std::vector<cluster::Binding> BindingsOfHolder(const Context& context,
+                                               const cluster::Queue& holder) {
+  std::vector<cluster::Binding> bindings;
+  context.LookAtState([&](const cluster::State& state) {
+    const cluster::VhostContent* const vhost = state.FindVhost(holder.vhost);
+    if (vhost == nullptr) return;
+    for (const auto& binding :
+         vhost->bindings.ToDestination(cluster::DestinationKind::kQueue, holder.name))
+      bindings.push_back(*binding);
+  });
+  return bindings;
+}
 
 std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
                                             const cluster::UnfinishedRestore& scope) {

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 
 #include "cluster/catalog/records/command.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/context/context.h"
 
@@ -19,6 +20,11 @@ struct HoldingQueue {
   std::string target_name{};
   broker::QueuePointer target{};  // Null if it is missing.
   bool is_restored = false;       // It comes from a backup that was taken during a restore.
+
+  // True after a promotion or a backup during a restore: the target exists, but lacks its bindings.
+  bool HasBindingsOfTarget() const {
+    return target != nullptr && (is_restored || cluster::WasDeclaredEmpty(*target));
+  }
 };
 struct HandOver {
   HoldingQueue holder{};  // Its target must exist.
@@ -33,6 +39,9 @@ std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
 std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
                                                 const cluster::UnfinishedRestore& scope,
                                                 uint64_t after);
+
+std::vector<cluster::Binding> BindingsOfHolder(const Context& context,
+                                               const cluster::Queue& holder);
 
 // The following functions may be repeated after any interruption.
 

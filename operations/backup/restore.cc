@@ -131,12 +131,24 @@ class Restoring {
       reply_.set_restore(queue_->user);
     } else {
       reply_.set_state(is_own ? RestoreReply::STATE_RESTORED : RestoreReply::STATE_OTHER);
+      if (IsLeftByOtherSite(*queue_)) reply_.set_restore("restore of the other site");
     }
     const queue::QueueConfig& config = queue_->config;
     reply_.set_deduplicates(config.deduplication.has_value());
     reply_.set_stores_chunks(queue_->traits().stores_chunks);
     reply_.set_drops_oldest((config.max_length || config.max_length_bytes) &&
                             config.overflow == queue::Overflow::kDropHead);
+  }
+
+  // Returns whether a restore was filling the queue at the other site when this one was promoted.
+  bool IsLeftByOtherSite(const cluster::Queue& queue) const {
+    if (!cluster::WasDeclaredEmpty(queue) || queue.standby_mode == cluster::StandbyMode::kExcluded)
+      return false;
+    bool is_included = false;
+    broker_.topology()->ForEachRestore([&](const cluster::UnfinishedRestore& each) {
+      is_included = is_included || (!each.time.empty() && each.Includes(queue.vhost, queue.name));
+    });
+    return is_included;
   }
 
   bool IsNewCluster() const {
@@ -198,6 +210,17 @@ class Restoring {
           add != nullptr && add->binding.kind == cluster::DestinationKind::kQueue;
       (is_to_queue ? bindings[{add->binding.vhost, add->binding.destination}] : *steps)
           .push_back(std::move(step));
+    }
+    // Close() passes these on. While both queues had them, both would get each message.
+    for (const HoldingQueue& holder : FindHoldingQueues(context_, scope)) {
+      if (!holder.HasBindingsOfTarget()) continue;
+      const std::vector<cluster::Binding> held = BindingsOfHolder(context_, *holder.queue);
+      std::erase_if(bindings[{holder.queue->vhost, holder.target_name}],
+                    [&](const cluster::Step& step) {
+                      cluster::Binding binding = std::get<cluster::AddBinding>(step).binding;
+                      binding.destination = holder.queue->name;
+                      return std::ranges::count(held, binding) > 0;
+                    });
     }
     std::vector<HoldingQueue> holders =
         FindHoldersToHandOver(context_, scope, step_.holders_after());
@@ -294,12 +317,9 @@ class Restoring {
     return reply.state() == RestoreReply::STATE_FILLING;
   }
 
-  // Returns whether the holding queue is gone. If a promotion or a backup happened during a
-  // restore, the target exists, but only the holding queue has its bindings.
+  // Returns whether the holding queue is gone.
   absl::StatusOr<bool> Close(const HoldingQueue& holder) {
-    if (holder.target == nullptr ||
-        !(holder.is_restored || cluster::WasDeclaredEmpty(*holder.target)))
-      return CloseHoldingQueue(context_, holder, by_);
+    if (!holder.HasBindingsOfTarget()) return CloseHoldingQueue(context_, holder, by_);
     if (holder.target->copy_of || (step_.scope().time().empty() && !Aborts()))
       return false;  // Not filled yet.
     WARREN_RETURN_IF_ERROR(

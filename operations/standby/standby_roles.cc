@@ -130,7 +130,7 @@ std::vector<IncompleteQueue> FindUnfilledQueues(const Context& context) {
     IncompleteQueue& row = rows.emplace_back();
     row.set_vhost(queue->vhost);
     row.set_name(queue->name);
-    row.set_why("the active site has not finished its restore; repeat that with --append");
+    row.set_why("the active site has not finished its restore; repeat that restore here");
   }
   return rows;
 }

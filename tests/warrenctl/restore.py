@@ -131,11 +131,23 @@ class RestoreTest(_Test):
         self.assertIn("has not finished the restore", west.attempt("standby", "switchover").stderr)
         sites.east.kill()
         self.assertEqual([row["name"] for row in sites.failover()["incomplete_queues"]], ["orders"])
-        west.ctl("restore", self.target, "--queue", "orders", code=69)  # It exists.
-        self.assertEqual(_send(west, "shop", "refund", b"between").next(TIMEOUT).name, "basic.ack")
-        west.ctl("restore", self.target, "--append")  # The interrupted command.
+        client, confirmed, done = west.client(), [b"old", b"before"], threading.Event()
+
+        def send():
+            client.ask("confirm.select", {})
+            while not done.wait(0.002) and len(confirmed) < 5000:
+                client.publish("shop", "refund", body := b"%d" % len(confirmed))
+                if client.next(TIMEOUT).name == "basic.ack":
+                    confirmed.append(body)
+        sender = threading.Thread(target=send)
+        sender.start()
+        try:
+            west.ctl("restore", self.target, code=69)  # The other queues exist.
+        finally:
+            done.set()
+            sender.join()
         self.assertEqual(_outcome(west, "shop", "refund"), "basic.ack")
-        self.assertEqual(bodies(west, "orders"), [b"old", b"before", b"between", b"new"])
+        self.assertEqual((bodies(west, "orders"), bodies(west, "audit")), ([*confirmed, b"new"], [b"old"]))
 
     def test_a_standby_and_a_backup_know_of_a_restore_that_is_still_reading(self):
         sites = self.enterContext(Sites())
@@ -144,6 +156,8 @@ class RestoreTest(_Test):
         self.node.ctl("delete_queue", "orders")
         with self.paused_append(self.node) as errors:
             self.node.ctl("backup", self.folder / "other", code=69)
+            for words in (("verify_backup",), ("restore", "--dry-run")):
+                self.assertIn("during a restore", self.node.attempt(*words, self.folder / "other").stderr)
             sites.await_copy()
             self.assertIn("has not finished the restore", west.attempt("standby", "switchover").stderr)
             sites.east.kill()

@@ -493,6 +493,12 @@ bool WasDeclaredEmpty(const Queue& queue) {
   return !queue.copy_of && queue.user.starts_with(kDeclarerPrefix);
 }
 
+bool HasUnfinishedRestore(const State& copied) {
+  const auto& all = copied.global_parameters();
+  return std::any_of(all.begin(), all.end(),
+                     [](const auto& each) { return IsRestoreRecord(each.first); });
+}
+
 bool IsWanted(const Queue& copy, const State& wanted) {
   const Shared<Queue>* const found = wanted.FindQueue(copy.vhost, copy.name);
   return found != nullptr && (*found)->copy_of && copy.copy_of &&

@@ -58,6 +58,10 @@ bool IsOwnQueue(const Queue& queue, const Site& site);
 // Returns whether a standby has declared the queue without messages, because it got none to copy.
 bool WasDeclaredEmpty(const Queue& queue);
 
+// Returns whether the source of these definitions had an unfinished restore, and so may lack
+// queues.
+bool HasUnfinishedRestore(const State& copied);
+
 // Returns the next steps that make the catalog of a standby equal to `wanted`; none if it is equal.
 // Call it again when they have been executed. Declarations of queues lack their members.
 //
