@@ -249,7 +249,12 @@ Bootstrap::MaybeStep Bootstrap::Make(Phase phase, const Topology& now) {
       const bool is_configured = config.cluster_name != config.node_name;
       if (config.cluster_name.empty() || stored == config.cluster_name) return std::nullopt;
       if (!stored.empty() && !is_configured) return std::nullopt;
-      return CatalogStep{.command = NameCluster(config.cluster_name), .what = "naming the cluster"};
+      std::string name = config.cluster_name;
+      if (!is_configured && config.has_common_node_name) {  // Federation needs different names.
+        const cluster::Salt salt = writer_.platform().new_salt();
+        absl::StrAppend(&name, "-", absl::BytesToHexString(std::string(salt.begin(), salt.end())));
+      }
+      return CatalogStep{.command = NameCluster(name), .what = "naming the cluster"};
     }
     case Phase::kFirstUsers:
       if (has_users) return std::nullopt;

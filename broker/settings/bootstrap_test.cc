@@ -136,6 +136,16 @@ TEST_F(BootstrapTest, TheFirstNodeNamesTheCluster) {
   EXPECT_EQ(name(), "none");
 }
 
+TEST_F(BootstrapTest, PodsWithTheSameNameGiveTheirClustersDifferentNames) {
+  config_.node_name = config_.cluster_name = "warren@warren-0";
+  config_.has_common_node_name = true;
+  Restart();
+  const std::string name = ClusterName(*broker_->topology(), "none");
+  EXPECT_THAT(name, ::testing::MatchesRegex("warren@warren-0-[0-9a-f]{8}"));
+  Restart();
+  EXPECT_EQ(ClusterName(*broker_->topology(), "none"), name);
+}
+
 constexpr const char* kWithUnknownType = R"({
   "queues": [{"name": "s", "vhost": "/", "arguments": {"x-queue-type": "odd"}},
              {"name": "q", "vhost": "/"}],

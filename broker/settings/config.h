@@ -39,6 +39,7 @@ struct BrokerConfig {
   std::string version;       // Also sent to clients.
   std::string platform;      // Also sent to clients: Warren's own name and version.
   std::string cluster_name;  // Renames the cluster at startup, unless it equals `node_name`.
+  bool has_common_node_name = false;  // Other clusters have it too, as with the pods of a chart.
   std::string node_name;  // For messages that the broker itself publishes. Empty: the node's name.
 
   std::string data_label = "the data directory";  // Precedes errors in opening the data.

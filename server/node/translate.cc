@@ -235,6 +235,7 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
   to.platform = absl::StrCat("Warren ", version);
   to.cluster_name = config.node.cluster_name;
   to.node_name = FullNodeName(config);
+  to.has_common_node_name = config.cluster.discovery == Discovery::kOrdinals;
   if (config.events.enabled) to.own_exchanges.event_vhost = config.events.vhost;
   if (config.log.exchange.enabled) to.own_exchanges.log_vhost = config.access.default_vhost;
   SetLimits(config, &to);

@@ -133,7 +133,7 @@ void AddNodeKeys(Keys* keys) {
                          "The cluster's name, as clients and metrics show it. "
                          "Replaces the name that was set with set_cluster_name."},
                         Place{&Config::node, &NodeSettings::cluster_name});
-  cluster.default_text = "the first node's name";
+  cluster.default_text = "the first node's name; on Kubernetes, with a random suffix";
   keys->push_back(std::move(cluster));
   Key data_dir = TextKey({"data_dir", kNode,
                           "Directory for all data of the node. Created if it does not exist. Only "

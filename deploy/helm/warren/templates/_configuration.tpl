@@ -1,6 +1,5 @@
 {{- /* The configuration file of the nodes. All keys: docs/configuration.md */ -}}
 {{- define "warren.configuration" -}}
-cluster_name = {{ include "warren.fullname" . }}
 # The first administrator. The passwords are in files of secrets, which are mounted beside this file.
 default_user = {{ include "warren.quoted" .Values.auth.username }}
 default_pass = $(<default-password)
