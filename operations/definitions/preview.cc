@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <variant>
@@ -19,6 +20,7 @@
 #include "cluster/partitions/overlay_catalog.h"
 #include "operations/definitions/catalog_differences.h"
 #include "operations/definitions/losses.h"
+#include "operations/status/health.h"
 
 namespace warren::operations {
 namespace {
@@ -106,16 +108,24 @@ api::PreviewedChange ToRow(const Difference& difference, const Losses& losses) {
   return row;
 }
 
-// The members of a queue can only change while a majority of them runs.
-void MarkLostMajorities(cluster::NodeId lost, const MemberList& nodes,
+// The members of a queue can only change while a majority of them runs, and has its messages.
+void MarkLostMajorities(const Context& context, cluster::NodeId lost,
                         std::vector<Difference>* differences) {
+  const MemberList nodes = context.Nodes();
+  std::set<std::pair<std::string, std::string>> critical;
+  for (const api::CriticalQueue& row : ListCritical(context, lost))
+    critical.emplace(row.vhost(), row.name());
   for (Difference& each : *differences) {
     if (each.before == nullptr || each.after == nullptr || each.after->group != each.before->group)
       continue;
     const std::vector<cluster::NodeId>& members = each.before->members;
     const auto runs = [&](cluster::NodeId node) { return node != lost && nodes.IsUp(node); };
-    if (2 * static_cast<size_t>(std::ranges::count_if(members, runs)) > members.size()) continue;
-    Note("it loses its majority: it is unavailable until recover_majority, which can lose messages",
+    const bool has_majority =
+        2 * static_cast<size_t>(std::ranges::count_if(members, runs)) > members.size();
+    if (has_majority && !critical.contains({each.before->vhost, each.before->name})) continue;
+    Note(has_majority ? "its other replicas are not known to have all messages yet"
+                      : "it loses its majority: it is unavailable until recover_majority, which "
+                        "can lose messages",
          &each.row);
     each.row.set_messages_lost_at_least(0);
   }
@@ -197,7 +207,7 @@ absl::StatusOr<api::Preview> TryOnCatalog(
   }
   if (has_expired) differences = ListDifferences(*before, copy.state(), changes, nodes);
   if (const auto* const removal = std::get_if<cluster::RemoveMember>(&command))
-    MarkLostMajorities(removal->node, nodes, &differences);
+    MarkLostMajorities(context, removal->node, &differences);
   return Summarize(differences, losses);
 }
 

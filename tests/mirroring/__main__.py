@@ -397,7 +397,9 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: len(json.loads(a.attempt("quorum_status", "q", "--formatter", "json").stdout or "[]")) > 1,
                    "q is being copied", every=0.01)
         check, doctor = a.attempt("check_if_node_is_quorum_critical"), a.attempt("doctor")
+        preview = a.rows("preview_node_replacement", "a")
         if a.rows("list_queues", "missing_members")[0]["missing_members"] == 2:  # Otherwise the copy was faster.
+            self.assertIsNone(preview["messages_lost"])
             self.assertNotEqual(check.returncode, 0)
             self.assertIn("1 of 3 replicas run", doctor.stdout)
 
