@@ -302,6 +302,17 @@ uint64_t LinkSet::CountLeftCopies(const LinkId& link) const {
   return copies;
 }
 
+void LinkSet::AddStuckRetirements(LinkStatus* status) const {
+  for (const Cleanup& cleanup : cleanups_) {
+    if (cleanup.runner == nullptr || cleanup.spec.id != status->id) continue;
+    const std::string why = cleanup.runner->status().last_error;
+    if (why.empty()) continue;
+    absl::StrAppend(&status->last_error, status->last_error.empty() ? "" : "; ",
+                    "messages may be left at the source under the former name '",
+                    cleanup.spec.source_objects, "': ", why);
+  }
+}
+
 // A link that lingers is listed instead of its successor, and also if its definition was deleted.
 std::vector<LinkStatus> LinkSet::List() const {
   std::vector<LinkStatus> list = ListLingering();
@@ -315,6 +326,7 @@ std::vector<LinkStatus> LinkSet::List() const {
       if (status.state == LinkState::kRunning && platform_.submit != nullptr &&
           positions_.LacksStart(spec, runner->second->stream_position().state()))
         status.state = LinkState::kStarting;
+      AddStuckRetirements(&status);
     } else if (assignment_.Owns(spec.id) || copies > 0) {
       // The link waits for its handover or its previous run, or has left copies on this node.
       LinkStatus& status = list.emplace_back();

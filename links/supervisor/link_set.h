@@ -80,6 +80,7 @@ class LinkSet {
   void ReviewLegacies();
   void WritePositions();
   uint64_t CountLeftCopies(const LinkId& link) const;
+  void AddStuckRetirements(LinkStatus* status) const;
 
   const LinkPlatform platform_;
   LinkPlatform cleanup_platform_;

@@ -234,6 +234,13 @@ class PairTest(ShovelTest):
         self.near.ctl("delete_shovel", "s")
         await_that(lambda: not own_queues(), "the queue is deleted")
 
+    def test_shows_that_the_queue_of_its_former_key_cannot_be_emptied(self):
+        keys = {"src_queue": None, "src_exchange": "amq.topic"}
+        self.shovel("amqp://", f"amqp://127.0.0.1:{free_port()}", src_exchange_key="a", **keys)
+        self.await_status(state="terminated")
+        self.start(src_exchange_key="b", **keys)
+        self.await_status(state="running", termination_reason="under the former name 'shovel: s ")
+
     def test_a_removed_binding_is_restored(self):
         def bound():
             return [row["destination_name"] for row in self.near.rows("list_bindings")
