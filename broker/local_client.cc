@@ -99,7 +99,10 @@ class LocalClient::Channel final : public ClientChannel {
     confirmed_ = std::move(done);
     FlushLater();
   }
+  void HideDeliveries() { hides_deliveries_ = true; }
   void Release() override {
+    if (std::exchange(hides_deliveries_, false))
+      Settle(0, /*multiple=*/true, queue::Verdict::kUndelivered, nullptr);
     shared_.channel = nullptr;
     ClientChannel::Release();
   }
@@ -180,6 +183,7 @@ class LocalClient::Channel final : public ClientChannel {
   Refusal held_back_;
   DoneFn confirmed_;
   bool wants_flush_ = false;
+  bool hides_deliveries_ = false;
 };
 
 class LocalClient::Connection final : public ClientContext {
@@ -336,6 +340,10 @@ Refusal LocalClient::Get(std::string queue, std::optional<Received>* message) {
   });
   *message = refusal_ ? std::nullopt : std::move(*got);
   return refusal_;
+}
+
+void LocalClient::HideDeliveries() {
+  Post([](Channel& channel) { channel.HideDeliveries(); });
 }
 
 void LocalClient::Settle(uint64_t delivery_tag, queue::Verdict verdict) {

@@ -64,6 +64,8 @@ class LocalClient {
 
   // Resets `message` if the queue is empty.
   Refusal Get(std::string queue, std::optional<Received>* message);
+  // From now on, messages that were not settled return to their queues as if nobody had seen them.
+  void HideDeliveries();
   void Acknowledge(uint64_t delivery_tag) { Settle(delivery_tag, queue::Verdict::kSettle); }
   void Settle(uint64_t delivery_tag, queue::Verdict verdict);
 

@@ -157,8 +157,7 @@ std::optional<AckMode> FindAckMode(const std::string& mode) {
   if (mode == "ack_requeue_false") return AckMode::kAcknowledged;
   if (mode == "reject_requeue_false") return AckMode::kRejected;
   if (mode == "reject_requeue_true") return AckMode::kRequeued;
-  // The message is requeued as if the client had disconnected. This does not count as a failed
-  // delivery.
+  // The message is requeued as if the client had disconnected, which counts as a delivery.
   if (mode == "ack_requeue_true") return AckMode::kReleased;
   return std::nullopt;
 }
@@ -272,6 +271,7 @@ HttpResponse MoveMessages(const Context& context, const Request& request) {
     return BadRequest("the destination queue does not exist");
 
   broker::LocalClient client = context.ClientOf(request, vhost);
+  client.HideDeliveries();
   broker::Refusal refusal = client.refusal();
   const base::MonotonicTime until = context.clock.Now() + kMessagesTimeout;
   int64_t moved = 0;

@@ -93,8 +93,8 @@ SelectionRequest ReadSelection(Body* body) {
   return asked;
 }
 
-// Takes messages from the head of the queue until all selected ones have been found. Requeues the
-// other messages as if the client had disconnected.
+// Takes messages from the head of the queue until all selected ones have been found. The other
+// messages keep their places and their delivery counts.
 HttpResponse ChangeSelected(const Context& context, const Request& request) {
   const std::string& vhost = request.Argument("vhost");
   const std::string& queue = request.Argument("name");
@@ -104,6 +104,7 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
   if (FindQueue(context, request) == nullptr) return NotFound("queue_not_found");
 
   broker::LocalClient client = context.ClientOf(request, vhost);
+  client.HideDeliveries();
   broker::Refusal refusal = client.refusal();
   const base::MonotonicTime until = context.clock.Now() + kSelectionTimeout;
   int64_t done = 0;
