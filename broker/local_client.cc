@@ -80,15 +80,16 @@ struct LocalClient::Shared {
   std::deque<std::pair<Received, size_t>> received;  // With their sizes.
 };
 
+struct LocalClient::Outgoing {
+  std::string exchange;
+  std::string routing_key;
+  std::string properties;
+  base::BytesChain body;
+  bool is_republished = false;
+};
+
 class LocalClient::Channel final : public ClientChannel {
  public:
-  struct Outgoing {
-    std::string exchange;
-    std::string routing_key;
-    std::string properties;
-    base::BytesChain body;
-  };
-
   Channel(ClientContext* client, Shared* shared) : ClientChannel(client, 1), shared_(*shared) {}
 
   void Publish(Outgoing message) {
@@ -138,7 +139,8 @@ class LocalClient::Channel final : public ClientChannel {
                                                    .properties = next.properties,
                                                    .body = next.body,
                                                    .mandatory = true,
-                                                   .wants_confirm = true});
+                                                   .wants_confirm = true,
+                                                   .is_republished = next.is_republished});
       if (refusal || held_back_) return Fail(refusal ? *refusal : *held_back_);
       if (publisher().state() != Publisher::State::kAwaitsAccess) outgoing_.pop_front();
     }
@@ -214,7 +216,7 @@ class LocalClient::Connection final : public ClientContext {
     return amqp::Refuse(amqp::ReplyCode::kResourceError,
                         absl::StrCat("publishers are blocked: ", alarm()));
   }
-  Refusal CheckRates(const Channel::Outgoing& message) const {
+  Refusal CheckRates(const Outgoing& message) const {
     const QuotaWait wait =
         quota()->DelayOf(MessageDemand(1, message.properties.size() + message.body.size()));
     if (wait.time <= kRequestDelayMax) return std::nullopt;
@@ -300,10 +302,22 @@ Refusal LocalClient::Declare(absl::AnyInvocable<void(Declarer&, DoneFn)> request
 
 void LocalClient::Publish(std::string exchange, std::string routing_key,
                           const amqp::Properties& properties, base::Bytes body) {
-  Channel::Outgoing message{.exchange = std::move(exchange),
-                            .routing_key = std::move(routing_key),
-                            .properties = properties.Encode(),
-                            .body = base::BytesChain(std::move(body))};
+  Send({.exchange = std::move(exchange),
+        .routing_key = std::move(routing_key),
+        .properties = properties.Encode(),
+        .body = base::BytesChain(std::move(body))});
+}
+
+void LocalClient::Republish(std::string exchange, std::string routing_key,
+                            const Received& message) {
+  Send({.exchange = std::move(exchange),
+        .routing_key = std::move(routing_key),
+        .properties = message.properties.Encode(),
+        .body = base::BytesChain(message.body),
+        .is_republished = true});
+}
+
+void LocalClient::Send(Outgoing message) {
   Post([shared = shared_.get(), message = std::move(message)](Channel& channel) mutable {
     if (const Refusal refusal = shared->connection->CheckAlarm()) return channel.Fail(*refusal);
     if (const Refusal refusal = shared->connection->CheckRates(message))

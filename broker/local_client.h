@@ -58,6 +58,8 @@ class LocalClient {
   // Publishes a message without waiting. During an alarm, only administrators can publish.
   void Publish(std::string exchange, std::string routing_key, const amqp::Properties& properties,
                base::Bytes body);
+  // The same for a message from Get(); see ClientMessage::is_republished.
+  void Republish(std::string exchange, std::string routing_key, const Received& message);
   // Waits until all published messages are confirmed. Sets `routed` to whether each of them has
   // reached a queue.
   Refusal AwaitConfirms(bool* routed);
@@ -83,6 +85,8 @@ class LocalClient {
   struct Shared;
   class Connection;
   class Channel;
+  struct Outgoing;
+  void Send(Outgoing message);
   Refusal Declare(absl::AnyInvocable<void(Declarer&, DoneFn)> request);
   Refusal Run(absl::AnyInvocable<void(Channel&, DoneFn)> request);
   void Post(absl::AnyInvocable<void(Channel&)> task);

@@ -217,12 +217,10 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   checked->description = *std::move(described);
   checked->description.delay = message.delay;
   if (message.stamp != nullptr) checked->description.producer = *message.stamp;
-  if (checked->is_moved()) {
-    // The queue remembers the id if the message was here before it moved away.
-    checked->description.deduplication_id = {};
-    return std::nullopt;
-  }
-  if (MayHaveCopies(*properties)) {
+  // The queue remembers the id if the message was here before it moved away.
+  if (checked->is_moved() || message.is_republished) checked->description.deduplication_id = {};
+  if (checked->is_moved()) return std::nullopt;
+  if (MayHaveCopies(*properties) && !message.is_republished) {
     if (Refusal refusal = checked->ReadCopies()) return refusal;
   }
   for (size_t i = 0; !exchange_.any_key && i < checked->keys.all.size(); ++i) {

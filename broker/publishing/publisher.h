@@ -52,6 +52,8 @@ struct ClientMessage {
   queue::Span delay = 0;           // Until its queues make it available.
   // If not null, it replaces the stamp in the headers. Only the broker may choose it.
   const queue::ProducerStamp* stamp = nullptr;
+  // An operator has taken it from a queue. Its keys in CC and its deduplication id were used then.
+  bool is_republished = false;
 
   uint64_t size() const { return body.size() + envelope.size(); }  // See Message::size().
 };

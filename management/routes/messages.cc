@@ -281,7 +281,7 @@ HttpResponse MoveMessages(const Context& context, const Request& request) {
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;
     bool routed = false;
-    client.Publish("", destination, message->properties, message->body);
+    client.Republish("", destination, *message);
     refusal = client.AwaitConfirms(&routed);
     if (refusal || !routed) break;  // Close() requeues the message.
     client.Acknowledge(message->delivery_tag);

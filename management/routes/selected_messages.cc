@@ -124,9 +124,8 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
     if (asked.action != Action::kDelete) {
       const bool returns = asked.destination.empty();
       bool routed = false;
-      client.Publish(returns ? message->exchange : "",
-                     returns ? message->routing_key : asked.destination, message->properties,
-                     message->body);
+      client.Republish(returns ? message->exchange : "",
+                       returns ? message->routing_key : asked.destination, *message);
       refusal = client.AwaitConfirms(&routed);
       if (refusal) break;
       if (!routed) {
