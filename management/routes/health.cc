@@ -275,6 +275,7 @@ HttpResponse CheckNamedNode(const Context& context, const Request& request) {
 HttpResponse TestAliveness(const Context& context, const Request& request) {
   const std::string superseded = context.host.DescribeSecondCluster().why_superseded;
   if (!superseded.empty()) return Failed(superseded);
+  if (const std::string why = context.host.WhyNotReady(); !why.empty()) return Failed(why);
   broker::LocalClient client = context.ClientOf(request, request.Argument("vhost"));
   broker::Refusal refusal = client.refusal();
   return refusal ? Failed(WithoutCode(refusal->text)) : Ok();
@@ -332,7 +333,7 @@ void AddHealthRoutes(Routes* routes) {
   add("/api/healthchecks/node/{node}", kUsers, CheckNamedNode,
       "The node runs, accepts clients and has no alarm");
   add("/api/aliveness-test/{vhost}", Access::kVhost, TestAliveness,
-      "A client can open a channel in the virtual host");
+      "The node is ready, and a client can open a channel in the virtual host");
 }
 
 }  // namespace warren::management

@@ -3,6 +3,7 @@
 import unittest
 
 from tests.harness.amqp.wire import Value
+from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.interfaces.answers import await_agreement, differences, get, listed, samples, total, unequal
 
@@ -105,6 +106,16 @@ class HealthTest(unittest.TestCase):
         await_agreement(lambda: [text for path, command in CHECKS.items() for text in unequal(path, *passes(
             self.nodes["c"], path.format(port=self.nodes["c"].port), command.format(port=self.nodes["c"].port)))],
                         "the checks of c (HTTP, warrenctl)")
+
+
+class AlivenessTest(unittest.TestCase):
+    def test_a_node_without_a_majority_fails(self):
+        a, b, c = self.enterContext(Cluster("abc", management=True)).values()
+        self.assertEqual(a.api("GET", "/aliveness-test/%2F")[0], 200)
+        b.kill()
+        c.kill()
+        await_that(lambda: a.api("GET", "/health/checks/is-in-service")[0] == 503, "a has noticed")
+        self.assertEqual(a.api("GET", "/aliveness-test/%2F")[0], 503)
 
 
 class ProtocolNamesTest(unittest.TestCase):
