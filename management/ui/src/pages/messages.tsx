@@ -186,7 +186,7 @@ export function MoveMessages({ vhost, queue }: { vhost: string; queue: string })
     method: "POST",
     path: api("queues", vhost, queue, "move"),
     body: { destination: values.destination, count: Number(values.number) },
-    // No command moves messages, but a shovel does the same.
+    // No command moves messages, but a shovel moves all that the queue has now.
     command: command(
       "warrenctl",
       "set_parameter",
@@ -195,11 +195,11 @@ export function MoveMessages({ vhost, queue }: { vhost: string; queue: string })
       "shovel",
       `move ${queue}`,
       JSON.stringify({
-        "src-uri": "amqp://",
+        "src-uri": `amqp:///${encodeURIComponent(vhost)}`,
         "src-queue": queue,
-        "dest-uri": "amqp://",
+        "dest-uri": `amqp:///${encodeURIComponent(vhost)}`,
         "dest-queue": values.destination,
-        "src-delete-after": Number(values.number),
+        "src-delete-after": "queue-length",
       }),
     ),
   });
