@@ -72,6 +72,21 @@ tests:
               summary: Fewer nodes of cluster shop answer than 15 minutes ago
               runbook_url: docs/troubleshooting.md#other-alerts
 
+  - name: a dead cluster alerts for long, beside a healthy one
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_warren_groups{job="shop",instance="a"}', values: 1x19 stale}
+      - {series: 'rabbitmq_warren_groups{job="staging",instance="b"}', values: 1x200}
+    alert_rule_test:
+      - {alertname: WarrenClusterMissing, eval_time: 19m, exp_alerts: []}
+      - alertname: WarrenClusterMissing
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {job: shop, severity: critical}
+            exp_annotations:
+              summary: No node of shop answers
+              runbook_url: docs/troubleshooting.md#other-alerts
+
   - name: a copy that stays set aside alerts
     interval: 1m
     input_series:
