@@ -109,7 +109,7 @@ def item_17_memory_is_reserved(pods):
 def item_18_each_node_has_a_disk(pods):
     claim = pods.set["volumeClaimTemplates"][0]["spec"]
     assert claim["accessModes"] == ["ReadWriteOnce"]
-    assert "disk_free_limit.relative" in pods.settings
+    assert "disk_free_limit.absolute" in pods.settings
 
 
 def item_19_volumes_are_kept(pods):

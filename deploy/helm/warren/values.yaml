@@ -120,8 +120,9 @@ loadDefinition:
 # Publishers are blocked while a node uses more than this fraction of its memory limit. With the type absolute, the
 # value is a size, such as 2GB.
 memoryHighWatermark: {type: relative, value: 0.6}
-# Publishers are blocked while the disk of a node has less free space than this multiple of its memory limit.
-diskFreeLimit: 1.0
+# Publishers are blocked while the disk of a node has less free space than this size. A number is a multiple of its
+# memory limit.
+diskFreeLimit: 1GiB
 
 persistence:
   enabled: true
