@@ -251,6 +251,13 @@ void Connection::SendLastFrame() {
   Wake();
 }
 
+// A client that closes its socket with unread bytes resets the connection. Its last frames may then
+// be behind one that waits, for example for the declaration of its queue.
+bool Connection::OnPeerGone() {
+  is_peer_gone_ = !is_closing_;
+  return is_peer_gone_;
+}
+
 void Connection::OnClosed(const std::string& reason) {
   const bool was_closing = std::exchange(is_closing_, true);
   is_over_ = true;

@@ -28,6 +28,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void Flush() override;
   bool WantsToRead() const override;
   bool IsOver() const override { return is_over_; }
+  bool OnPeerGone() override;
   void OnClosed(const std::string& reason) override;
   void Disconnect(std::string_view reason) override;
   ConnectionRow Describe() const override;
@@ -35,6 +36,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   // ---- For its session
   const Config& stomp_config() const { return config_; }
   const std::string& session_name() const { return session_name_; }
+  bool is_peer_gone() const { return is_peer_gone_; }
   using SocketClient::Resume;
   // `head` has the command and the headers, each with its line end.
   void Send(std::string head, const base::Bytes& body = {});
@@ -61,6 +63,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   uint64_t counted_bytes_ = 0;
   StompSession* session_ = nullptr;  // Null before CONNECTED.
   std::string session_name_;
+  bool is_peer_gone_ = false;
   bool is_closing_ = false;
   bool is_over_ = false;
   std::string last_head_;

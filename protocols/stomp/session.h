@@ -31,6 +31,9 @@ class StompSession final : public ClientChannel {
   bool IsBusy() const { return is_busy_ || receipt_bytes_ > kReceiptBytesMax; }
   void Flush();
   void FlushLater() override { connection_.RequestFlush(); }
+  bool TakesMessages() const override {
+    return !connection_.is_peer_gone() && connection_.TakesMessages();
+  }
 
  private:
   static constexpr size_t kReceiptBytesMax = size_t{1} << 20;  // Of waiting receipts.

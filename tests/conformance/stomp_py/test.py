@@ -101,6 +101,18 @@ def malformed_frames_end_only_their_connection():
 
 
 @check
+def the_last_frames_of_a_client_that_closes_with_unread_bytes_are_executed():
+    with stomp_checks.amqp_queue() as (channel, name):
+        with socket.create_connection((checks.HOST, int(setting("STOMP_PORT")))) as connection:
+            connection.sendall("CONNECT\nlogin:{}\npasscode:{}\n\n\0".format(*LOGIN).encode())
+            connection.recv(1)  # The unread rest makes the kernel reset the connection.
+            connection.sendall(f"SEND\ndestination:/queue/{name}-new\n\nfirst\0"
+                               f"SEND\ndestination:/amq/queue/{name}\n\nlast\0DISCONNECT\n\n\0".encode())
+        expect(await_that(lambda: channel.basic_get(name, auto_ack=True)[2], "the last message arrives", 20), b"last")
+        channel.queue_delete(f"{name}-new")
+
+
+@check
 def heartbeats_and_a_failed_login():
     once()
     port = int(setting("STOMP_PORT"))
