@@ -92,6 +92,7 @@ void ExchangeLink::StartTransfer() {
   options.source.consumer.queue = queue_;
   if (purpose_ == Purpose::kRun) {
     options.source.exchange = upstream().object;
+    options.source_expires = upstream().expires_ms.has_value();
   } else {
     options.when_empty = links::Transfer::WhenEmpty::kDeleteQueue;
   }

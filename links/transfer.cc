@@ -233,7 +233,9 @@ Demand Transfer::DemandOnSource() const {
   if (returns_.is_collecting() && !is_draining_) return Demand::kKeep;
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
-  return is_open_ && held_.copies == 0 && !is_draining_ ? Demand::kTake : Demand::kKeep;
+  const bool takes =
+      is_open_ || (options_.source_expires && options_.ack_mode == LinkAckMode::kOnConfirm);
+  return takes && held_.copies == 0 && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
 // At a Warren source, the end of the sharing has renewed the consumer already. A single active

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/access/catalog_backend.h"
 #include "broker/messages/message_position.h"
 #include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
@@ -87,6 +88,10 @@ std::string WhyInvalid(const Context& context, const Request& request,
   const absl::StatusOr<std::string> owner =
       operations::OwnerFor(context, *request.caller.principal);
   parameter->user = owner.value_or(broker::OwnerName(*request.caller.principal));
+  // The links of such an upstream need none of its permissions, so they must outlast the user.
+  if (parameter->component.starts_with("federation-upstream") && check.own_vhosts.empty() &&
+      broker::IsCatalogAdministrator(*context.broker.topology(), parameter->user))
+    parameter->user.clear();
   // A shovel whose URIs have credentials or hosts does not act for its owner.
   if (!owner.ok() && (parameter->component != "shovel" || !check.own_vhosts.empty())) {
     check.errors.emplace_back(owner.status().message());

@@ -1,6 +1,7 @@
 """Federation between real servers."""
 
 import json
+import time
 
 from tests.harness import runner
 from tests.harness.definitions import ADMIN
@@ -168,6 +169,36 @@ class VhostTest(FederationTest):
         self.await_links(cluster, 1)
         cluster.ctl("delete_user", "ann")
         await_error("does not exist any more")
+
+
+class OwnerTest(FederationTest):
+    def start_as(self, tag, **keys):
+        """Links the exchanges amq.fanout by an upstream that the user "ann" sets."""
+        self.east, self.west = self.start("east"), one_node(self.enterContext, "west", kind=Federated, management=True)
+        for words in (("add_user", "ann", "secret"), ("set_user_tags", "ann", tag), ("set_permissions", "ann", ".*", ".*", ".*")):
+            self.west.ctl(*words)
+        self.assertEqual(self.west.api("PUT", "/parameters/federation-upstream/%2F/up", login=("ann", "secret"),
+                                       body={"value": {"uri": self.east.uri, "reconnect-delay": 1, **keys}})[0], 201)
+        self.queue(self.west.default_client, exchange="amq.fanout")
+        self.west.federate("^amq.fanout$", "exchanges")
+        self.await_links(self.west, 1)
+        self.west.ctl("delete_user", "ann")
+
+    def test_a_link_outlasts_the_administrator_who_has_set_it(self):
+        self.start_as("administrator")
+        self.west.ctl("restart_federation_link", self.west.links()[0]["id"])
+        self.await_links(self.west, 1)
+        self.east.default_client.publish("amq.fanout", "", b"after")
+        self.assertEqual(self.get(self.west.default_client).body, b"after")
+
+    def test_the_upstream_queue_does_not_expire_while_only_the_destination_fails(self):
+        self.start_as("policymaker", expires=4000)
+        self.west.ctl("restart_federation_link", self.west.links()[0]["id"])
+        await_that(lambda: "does not exist any more" in self.west.links()[0]["error"], "the destination fails")
+        self.east.default_client.publish("amq.fanout", "", b"waits")
+        time.sleep(10)  # Longer than `expires`.
+        self.west.set_upstream("up", self.east.uri, expires=4000)
+        self.assertEqual(self.get(self.west.default_client).body, b"waits")
 
 
 class RingTest(FederationTest):
