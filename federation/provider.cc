@@ -136,7 +136,7 @@ std::shared_ptr<const links::LinkSpec> RetirementOf(
 
 // The name of an upstream queue contains the federation name; the rest is in the link's id.
 void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& former_names,
-                 links::LinkSpec* spec) {
+                 const std::shared_ptr<const CurrentLinks>& current, links::LinkSpec* spec) {
   if (link.upstream.keeps_resources) return;
   const std::string id = ShortId(spec->id);
   for (auto each = former_names.lower_bound({id, ""});
@@ -148,8 +148,9 @@ void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& forme
     spec->retirement = RetirementOf(former, spec->retirement);
   }
   spec->retirement = RetirementOf(*spec, spec->retirement);
-  spec->removal = links::CleanupOf(*spec, [](const auto& data) {
-    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
+  spec->removal = links::CleanupOf(*spec, [current](const auto& data) {
+    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data),
+                                             current);
   });
 }
 
@@ -296,7 +297,7 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
     spec.revision += " refused";
   } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
     spec.source_objects = exchange->federation_name;
-    if (!may_be_foreign) AddCleanups(*exchange, former_names, &spec);
+    if (!may_be_foreign) AddCleanups(*exchange, former_names, current_, &spec);
   }
   now.owns_queue = spec.retirement != nullptr && !is_inherited;
   known->emplace(spec.id, std::move(now));
@@ -336,6 +337,7 @@ std::vector<links::LinkSpec> FederationProvider::List(
     specs.push_back({.id = id, .source = {}, .destination = {}});  // It may still be defined.
   }
   known_ = std::move(known);
+  current_->Set(std::move(listing.links));
   std::sort(specs.begin(), specs.end(),
             [](const links::LinkSpec& a, const links::LinkSpec& b) { return a.id < b.id; });
   return specs;

@@ -11,6 +11,7 @@
 #include "federation/exchange_link.h"
 #include "federation/former_names.h"
 #include "federation/link_data.h"
+#include "federation/upstream_objects.h"
 #include "links/supervisor/link_supervisor.h"
 
 namespace warren::federation {
@@ -66,6 +67,7 @@ class FederationProvider final : public links::LinkProvider {
 
   const Platform platform_;
   std::map<links::LinkId, Known> known_;
+  const std::shared_ptr<CurrentLinks> current_ = std::make_shared<CurrentLinks>();
   std::shared_ptr<const broker::Topology> listed_;  // By the last List().
 };
 

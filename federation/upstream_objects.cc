@@ -1,13 +1,41 @@
 #include "federation/upstream_objects.h"
 
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
-#include "federation/link_channels.h"
+#include "amqp/uri.h"
 
 namespace warren::federation {
 
 using amqp::client::Channel;
 using amqp::client::Reply;
+
+namespace {
+
+// Together longer than a link needs to start, and than a lost consumer stays.
+constexpr int kLooksForNamesake = 7;
+constexpr absl::Duration kNamesakeInterval = absl::Seconds(4);
+
+bool ShareAnAddress(const FederationLink& a, const FederationLink& b) {
+  const auto addresses = [](const FederationLink& link) {
+    std::set<std::string> all;
+    for (size_t i = 0; i < link.upstream.uris.size(); ++i) {
+      if (const auto uri = amqp::ParseUri(link.upstream.uris[i].Reveal()); uri.ok())
+        all.insert(absl::StrCat(uri->host, ":", uri->PortOrDefault(), "/",
+                                uri->vhost.value_or(link.vhost)));
+    }
+    return all;
+  };
+  const std::set<std::string> of_b = addresses(b);
+  return std::ranges::any_of(addresses(a),
+                             [&of_b](const std::string& each) { return of_b.contains(each); });
+}
+
+}  // namespace
 
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) {
   std::string name =
@@ -24,20 +52,69 @@ std::string UpstreamExchangeName(const std::string& queue, char suffix) {
   return absl::StrCat(queue, " ", std::string(1, suffix));
 }
 
+void CurrentLinks::Set(Links links) {
+  const absl::MutexLock lock(&mutex_);
+  links_ = std::move(links);
+}
+
+CurrentLinks::Links CurrentLinks::NamesakesOf(const FederationLink& link) const {
+  const auto names = [](const FederationLink& of) {
+    return std::tie(of.kind, of.vhost, of.object, of.upstream.object, of.federation_name);
+  };
+  Links found;
+  const absl::MutexLock lock(&mutex_);
+  for (const auto& each : links_) {
+    if (names(*each) == names(link)) found.push_back(each);
+  }
+  return found;
+}
+
 void UpstreamRemoval::Begin(links::LinkRun* run) {
-  run->OpenChannel(links::End::kSource,
-                   [this, run](absl::StatusOr<std::shared_ptr<Channel>> opened) {
-                     if (!opened.ok()) return run->Fail(opened.status());
-                     channel_ = *std::move(opened);
-                     const std::string queue = UpstreamQueueName(OriginOf(*run, *link_), *link_);
-                     // Deleting an object that does not exist succeeds.
-                     channel_->DeleteExchange(UpstreamExchangeName(queue, 'A'), {}, nullptr);
-                     channel_->DeleteExchange(UpstreamExchangeName(queue, 'B'), {}, nullptr);
-                     channel_->DeleteQueue(queue, {}, [run](const absl::StatusOr<Reply>& reply) {
-                       if (!reply.ok()) return run->Fail(reply.status());
-                       run->Finish();
-                     });
-                   });
+  run_ = run;
+  queue_ = UpstreamQueueName(OriginOf(*run, *link_), *link_);
+  looks_left_ = kLooksForNamesake;
+  channels_.emplace(run, link_->upstream);
+  channels_->Open([this] { OnWake(); });
+}
+
+// Other addresses can lead to the same cluster too. Then the namesake soon consumes from the queue.
+void UpstreamRemoval::OnWake() {
+  const auto namesakes =
+      current_ == nullptr ? CurrentLinks::Links() : current_->NamesakesOf(*link_);
+  if (namesakes.empty()) return Delete();
+  for (const auto& each : namesakes) {
+    if (ShareAnAddress(*each, *link_)) return Leave();
+    if (each->upstream.is_paused) {
+      return run_->Fail(absl::FailedPreconditionError(
+          absl::StrCat("the queue '", queue_, "' may belong to the paused upstream '",
+                       each->upstream.name, "'")));
+    }
+  }
+  channels_->ProbeQueue(queue_, [this](bool exists) {
+    if (!exists) return Delete();
+    amqp::client::QueueSpec spec(queue_);
+    spec.passive = true;
+    channels_->commands().DeclareQueue(spec, [this](const absl::StatusOr<Reply>& reply) {
+      if (!reply.ok()) return run_->Fail(reply.status());
+      if (--looks_left_ > 0) return run_->WakeAt(run_->Now() + kNamesakeInterval);
+      reply->consumers > 0 ? Leave() : Delete();
+    });
+  });
+}
+
+void UpstreamRemoval::Leave() {
+  run_->log().Info("link.queue_left", {{"queue", queue_}});
+  run_->Finish();
+}
+
+// Deleting an object that does not exist succeeds.
+void UpstreamRemoval::Delete() {
+  Channel& channel = channels_->commands();
+  channel.DeleteExchange(UpstreamExchangeName(queue_, 'A'), {}, nullptr);
+  channel.DeleteExchange(UpstreamExchangeName(queue_, 'B'), {}, nullptr);
+  channel.DeleteQueue(queue_, {}, channels_->OrFail("cannot delete the upstream queue", [this] {
+    run_->Finish();
+  }));
 }
 
 }  // namespace warren::federation

@@ -2,9 +2,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "amqp/client/channel.h"
+#include "absl/synchronization/mutex.h"
+
+#include "federation/link_channels.h"
 #include "federation/link_data.h"
 #include "federation/path_header.h"
 #include "links/link_logic.h"
@@ -17,16 +21,41 @@ std::string UpstreamQueueName(const Origin& origin, const FederationLink& link);
 // `suffix`: 'A' or 'B'.
 std::string UpstreamExchangeName(const std::string& queue, char suffix);
 
-// Deletes what an exchange link has declared upstream, after the link's definition was deleted.
-// Needs no connection to this cluster.
-class UpstreamRemoval final : public links::LinkLogic {
+// The exchange links that exist now. The name of an upstream is not part of the name of its queue,
+// so links to two upstreams share a queue if both lead to the same cluster. Thread safety: any.
+class CurrentLinks {
  public:
-  explicit UpstreamRemoval(std::shared_ptr<const FederationLink> link) : link_(std::move(link)) {}
-  void Begin(links::LinkRun* run) override;
+  using Links = std::vector<std::shared_ptr<const FederationLink>>;
+  void Set(Links links);
+  // Returns the links that differ from `link` only in their upstreams.
+  Links NamesakesOf(const FederationLink& link) const;
 
  private:
+  mutable absl::Mutex mutex_;
+  Links links_ ABSL_GUARDED_BY(mutex_);
+};
+
+// Deletes what an exchange link has declared upstream, after the link's definition was deleted.
+// Leaves them to a link that uses them too. Needs no connection to this cluster.
+class UpstreamRemoval final : public links::LinkLogic {
+ public:
+  // `current` may be null.
+  explicit UpstreamRemoval(std::shared_ptr<const FederationLink> link,
+                           std::shared_ptr<const CurrentLinks> current = nullptr)
+      : link_(std::move(link)), current_(std::move(current)) {}
+  void Begin(links::LinkRun* run) override;
+  void OnWake() override;
+
+ private:
+  void Leave();
+  void Delete();
+
   const std::shared_ptr<const FederationLink> link_;
-  std::shared_ptr<amqp::client::Channel> channel_;
+  const std::shared_ptr<const CurrentLinks> current_;
+  links::LinkRun* run_ = nullptr;
+  std::optional<LinkChannels> channels_;
+  std::string queue_;
+  int looks_left_ = 0;
 };
 
 }  // namespace warren::federation

@@ -89,6 +89,37 @@ class PairTest(FederationTest):
         self.east.start()
         self.await_nothing_left(self.east)
 
+    def link_x(self):
+        for cluster in (self.east, self.west):
+            self.exchange(cluster.default_client)
+        self.queue(self.west.default_client, exchange="x")
+        self.west.federate("^x$", "exchanges")
+        self.await_links(self.west, 1)
+
+    def check_successor_keeps_the_backlog(self, uri):
+        self.link_x()
+        self.west.ctl("pause_upstream", "up")
+        await_that(lambda: self.west.links()[0]["status"] == "paused", "the link is paused")
+        for number in range(20):
+            self.east.default_client.publish("x", "k", b"%d" % number)
+        await_that(lambda: self.length(self.east.default_client, "federation: x -> west") == 20, "the messages wait")
+        self.west.set_upstream("next", uri, **{"rate-limit": 5, "prefetch-count": 1})
+        self.west.federate("^x$", "exchanges", "next")
+        self.assertEqual([int(self.get(self.west.default_client).body) for _ in range(20)], list(range(20)))
+        self.west.await_log("link.queue_left")
+
+    def test_an_upstream_with_another_name_keeps_the_backlog(self):
+        self.check_successor_keeps_the_backlog(self.east.uri)
+
+    def test_an_upstream_with_another_name_and_address_keeps_the_backlog(self):
+        self.check_successor_keeps_the_backlog(self.east.uri.replace("127.0.0.1", "localhost"))
+
+    def test_the_queue_at_a_replaced_upstream_cluster_is_removed(self):
+        self.link_x()
+        self.west.set_upstream("next", self.start("north").uri)
+        self.west.federate("^x$", "exchanges", "next")
+        self.await_nothing_left(self.east)
+
     def test_renaming_the_cluster_moves_and_deletes_the_old_queue(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.default_client)
