@@ -228,6 +228,17 @@ class WarrenTest(MigrationTest):
     def test_abort_returns_all_messages(self):
         self.check_abort()
 
+    def test_abort_refuses_while_messages_wait_for_the_link_of_another_site(self):
+        name = "federation: x -> far"
+        self.api("POST", "definitions", {"queues": [queue(name, "quorum") | {"arguments": {"x-internal-purpose": "federation"}}]})
+        self.migrate("start")
+        self.fill(self.new, name, [b"for the other site"])
+        self.await_clients_gone()
+        self.assertIn("Point the upstream of the other site", self.migrate("abort", code=69).stderr)
+        self.assertEqual(self.drain(self.new, name), [b"for the other site"])
+        self.await_clients_gone()
+        self.migrate("abort")
+
     def test_streams_stay_empty_without_the_stream_protocol(self):
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.fill(self.old, "log", [b"old"])

@@ -1,6 +1,7 @@
 // migrate abort, and finish after back: returns the messages of this cluster to the old one.
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -29,10 +30,32 @@ absl::StatusOr<std::string> DescribeActiveLinks(const Migration& migration) {
   return active == 0 ? "" : absl::StrCat(active, " links to pause");
 }
 
+// No link returns the messages of the queues that links have declared: they would lose their keys.
+absl::Status RequireEmptyLinkQueues(const std::vector<api::Queue>& queues, std::string_view prefix,
+                                    const char* advice) {
+  for (const api::Queue& queue : queues) {
+    if (queue.messages() == 0 || !queue.name().starts_with(prefix) ||
+        !absl::StrContains(queue.arguments().text(), "x-internal-purpose"))
+      continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat(Describe("queue", queue.vhost(), queue.name()), " has ", queue.messages(),
+                     " messages that cannot be returned. ", advice,
+                     ", or purge the queue. Then repeat this step"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RequireEmptyFederationQueues(const std::vector<api::Queue>& queues) {
+  return RequireEmptyLinkQueues(
+      queues,
+      "federation: ", "Point the upstream of the other site to this cluster until it has them");
+}
+
 // Describes the messages in this cluster; empty if there are none.
 absl::StatusOr<std::string> DescribeMessagesHere(const Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  WARREN_RETURN_IF_ERROR(RequireEmptyFederationQueues(queues));
   Backlog backlog;
   for (const api::Queue& queue : queues) {
     if (queue.type() == "stream") continue;  // A stream never becomes empty.
@@ -57,6 +80,9 @@ absl::StatusOr<std::string> DescribeDelayedMessages(const Migration& migration) 
 
 // A link of the other direction may have brought messages until it was paused.
 absl::Status ReturnMessagesAndPause(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  WARREN_RETURN_IF_ERROR(
+      RequireEmptyLinkQueues(queues, "shovel: ", "Resume its shovel until it has moved them"));
   for (std::string left = "unknown"; !left.empty();) {
     WARREN_RETURN_IF_ERROR(ReturnMessages(migration));
     WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDelayedMessages(migration); }));
@@ -170,6 +196,8 @@ absl::Status AbortMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireMerged(migration));
   WARREN_RETURN_IF_ERROR(RequireReversibleLinks(migration));
   WARREN_RETURN_IF_ERROR(RequireNoLowerLimits(migration, Migration::Direction::kBack));
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  WARREN_RETURN_IF_ERROR(RequireEmptyFederationQueues(queues));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
