@@ -24,34 +24,34 @@ class Flow:
     waits_for_standby: bool = False
 
 
-def _queue(kind="quorum", **arguments):
+def queue_arguments(kind="quorum", **arguments):
     def value(plain):
         return wire.Value({str: "S", int: "I", bool: "t"}[type(plain)], plain)
     return {"x-" + name.replace("_", "-"): value(plain) for name, plain in {"queue_type": kind, **arguments}.items()}
 
 
 def _dead_letters_to(queue, **arguments):
-    return _queue(dead_letter_exchange="", dead_letter_routing_key=queue, dead_letter_strategy="at-least-once",
-                  overflow="reject-publish", **arguments)
+    return queue_arguments(dead_letter_exchange="", dead_letter_routing_key=queue, dead_letter_strategy="at-least-once",
+                           overflow="reject-publish", **arguments)
 
 
-QUORUM = _queue()
+QUORUM = queue_arguments()
 TERMINAL = "terminal"  # The id of an MQTT client, whose session has the queue of a flow.
 FLOWS = {flow.queue: flow for flow in (
     Flow("orders", QUORUM),
     Flow("archive", QUORUM, consumers=0),
-    Flow("clicks", _queue("classic"), is_replicated=False),
-    Flow("invoices", _queue("classic"), is_replicated=False, consumers=0),
+    Flow("clicks", queue_arguments("classic"), is_replicated=False),
+    Flow("invoices", queue_arguments("classic"), is_replicated=False, consumers=0),
     Flow("both-payments", QUORUM, waits_for_standby=True),
-    Flow("both-receipts", _queue("classic"), is_replicated=False, consumers=0, waits_for_standby=True),
-    Flow("mirrored", _queue("classic")),
-    Flow("steps", _queue(single_active_consumer=True), consumers=2),
+    Flow("both-receipts", queue_arguments("classic"), is_replicated=False, consumers=0, waits_for_standby=True),
+    Flow("mirrored", queue_arguments("classic")),
+    Flow("steps", queue_arguments(single_active_consumer=True), consumers=2),
     Flow("jobs", _dead_letters_to("jobs.retry"), rejects_to="jobs.retry"),
     Flow("mails", _dead_letters_to("mails.failed"), rejects_to="mails.failed"),
-    Flow("prices", _queue(max_length=20), consumers=0),
+    Flow("prices", queue_arguments(max_length=20), consumers=0),
     Flow("scratch", QUORUM, consumers=0),  # The operator purges and deletes it.
     Flow("moving", None, is_replicated=False),  # The operator changes its type and its members.
-    Flow("events", _queue("stream", max_age="30m", stream_max_segment_size_bytes=20_000), consumers=0,
+    Flow("events", queue_arguments("stream", max_age="30m", stream_max_segment_size_bytes=20_000), consumers=0,
          protocol="stream"),
     Flow("sensors", QUORUM, protocol="stomp"),
     Flow("quotes", QUORUM, protocol="amqp10"),

@@ -1,15 +1,18 @@
 """After a recovery, the operator tries what a status promises. Each promise returns a text if it is broken."""
 
+import asyncio
 import contextlib
 import time
 
 from chaos.hosts import amqp
-from chaos.hosts.everything import applications
+from chaos.hosts.everything import applications, flows
 from chaos.hosts.everything.flows import FLOWS
 from chaos.hosts.everything.judge import STATUS_SECONDS
 from chaos.hosts.everything.operator import GaveUp
 from chaos.hosts.faults import hung_disk
 from chaos.hosts.nodes import Node
+
+_FRAME_MAX = 4096
 
 
 def _await(operator, wrong):
@@ -92,8 +95,66 @@ def a_single_backup_has_all_messages(operator):
     return restore_archive(operator, folder, began, operator.insist)
 
 
-PROMISES = (a_node_may_crash, the_following_backup_has_all_messages, the_disk_of_a_node_may_hang,
-            a_ready_node_serves_clients, a_healthy_standby_takes_over, a_node_may_freeze, a_single_backup_has_all_messages)
+def _with_own_queues(operator, play, arguments):
+    """Awaits play(channel, node, *names) with new queues. Each of `arguments` makes those of one queue from all names."""
+    names, node = [operator.unique() for _ in arguments], operator.node()
+
+    async def run():
+        with contextlib.closing(await applications.connect(node.server)) as channel:
+            await channel.ask("confirm.select", {}, "confirm.select-ok")
+            for name, of in zip(names, arguments):
+                await channel.ask("queue.declare", {"queue": name, "durable": True, "arguments": of(names)}, "queue.declare-ok")
+            return await play(channel, node, *names)
+
+    try:
+        return operator.call(run())
+    except amqp.Lost as why:
+        return f"the service was restored, but a client with new queues fails: {why}"
+    finally:
+        for name in names:
+            operator.later("delete_queue", name)
+
+
+def an_active_consumer_is_succeeded_in_order(operator):
+    bodies, received = [b"%02d" % number for number in range(20)], []
+
+    async def play(channel, node, queue):
+        failing = next(each for each in operator.installation.active.nodes if each is not node)
+        with contextlib.closing(await applications.connect(failing.server)) as first:
+            first.on_delivery = lambda *_: None
+            channel.on_delivery = lambda _tag, _redelivered, body: received.append(body)
+            await first.ask("basic.qos", {"prefetch-count": 5}, "basic.qos-ok")
+            for each in (first, channel):
+                await each.ask("basic.consume", {"queue": queue}, "basic.consume-ok")
+            for body in bodies:
+                await channel.publish(queue, body, _FRAME_MAX)
+            failing.kill()  # The recovery starts it.
+            await asyncio.to_thread(_await, operator, lambda: len(received) < len(bodies))
+        return received != bodies and f"the successor of a single active consumer has received {received}"
+
+    return _with_own_queues(operator, play, [lambda _: flows.queue_arguments(single_active_consumer=True)])
+
+
+def a_full_target_multiplies_no_dead_letter(operator):
+    async def play(channel, node, source, full, free):
+        await channel.ask("exchange.declare", {"exchange": source, "type": "fanout", "auto-delete": True}, "exchange.declare-ok")
+        for queue in (full, free):
+            await channel.ask("queue.bind", {"queue": queue, "exchange": source}, "queue.bind-ok")
+        for _ in range(5):
+            await channel.publish(source, b"expires", _FRAME_MAX)
+        await asyncio.sleep(15)  # For some repetitions.
+        count = len(await applications.read_all(node, free))
+        return count > 5 and f"5 dead letters have become {count} while their other target was full"
+
+    return _with_own_queues(operator, play, [
+        lambda names: flows.queue_arguments(message_ttl=1, dead_letter_exchange=names[0], overflow="reject-publish",
+                                            dead_letter_strategy="at-least-once"),
+        lambda _: flows.queue_arguments(max_length=1, overflow="reject-publish"), lambda _: flows.QUORUM])
+
+
+PROMISES = (a_node_may_crash, the_following_backup_has_all_messages, an_active_consumer_is_succeeded_in_order,
+            the_disk_of_a_node_may_hang, a_ready_node_serves_clients, a_healthy_standby_takes_over, a_node_may_freeze,
+            a_full_target_multiplies_no_dead_letter, a_single_backup_has_all_messages)
 
 
 def _lacking(operator, node, queue, source, until):
