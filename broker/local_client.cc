@@ -32,7 +32,9 @@ absl::StatusOr<LocalClient::Received> ToReceived(const cluster::Queue& queue,
                                  .exchange = std::string(message.exchange()),
                                  .routing_key = std::string(message.routing_key()),
                                  .properties = message.DecodeProperties(),
-                                 .body = message.body()};
+                                 .body = message.body(),
+                                 .content = delivered.content,
+                                 .has_deaths = message.has_deaths()};
   if (HasDeliveryCounts(queue, delivered)) AddDeliveryCounts(delivered, &received.properties);
   return received;
 }
@@ -85,7 +87,10 @@ struct LocalClient::Outgoing {
   std::string routing_key;
   std::string properties;
   base::BytesChain body;
-  bool is_republished = false;
+  bool is_republished = false;  // Only then the next fields are used.
+  bool had_deaths = false;
+  std::string envelope = {};
+  std::string queue = {};
 };
 
 class LocalClient::Channel final : public ClientChannel {
@@ -134,13 +139,17 @@ class LocalClient::Channel final : public ClientChannel {
   void OnRoom() override {
     while (!outgoing_.empty() && publisher().state() == Publisher::State::kReady) {
       const Outgoing& next = outgoing_.front();
-      const Refusal refusal = publisher().Publish({.exchange = next.exchange,
-                                                   .routing_key = next.routing_key,
-                                                   .properties = next.properties,
-                                                   .body = next.body,
-                                                   .mandatory = true,
-                                                   .wants_confirm = true,
-                                                   .is_republished = next.is_republished});
+      const Refusal refusal =
+          publisher().Publish({.exchange = next.exchange,
+                               .routing_key = next.routing_key,
+                               .properties = next.properties,
+                               .body = next.body,
+                               .mandatory = true,
+                               .wants_confirm = true,
+                               .moved_to = next.queue.empty() ? nullptr : &next.queue,
+                               .envelope = next.envelope,
+                               .is_republished = next.is_republished,
+                               .had_deaths = next.had_deaths});
       if (refusal || held_back_) return Fail(refusal ? *refusal : *held_back_);
       if (publisher().state() != Publisher::State::kAwaitsAccess) outgoing_.pop_front();
     }
@@ -308,13 +317,16 @@ void LocalClient::Publish(std::string exchange, std::string routing_key,
         .body = base::BytesChain(std::move(body))});
 }
 
-void LocalClient::Republish(std::string exchange, std::string routing_key,
-                            const Received& message) {
-  Send({.exchange = std::move(exchange),
-        .routing_key = std::move(routing_key),
-        .properties = message.properties.Encode(),
+void LocalClient::Republish(const Received& message, std::string queue) {
+  const Message stored = Message::Parse(message.content).value();  // Get() has parsed it before.
+  Send({.exchange = message.exchange,
+        .routing_key = message.routing_key,
+        .properties = std::string(stored.properties()),
         .body = base::BytesChain(message.body),
-        .is_republished = true});
+        .is_republished = true,
+        .had_deaths = message.has_deaths,
+        .envelope = std::string(stored.envelope()),
+        .queue = std::move(queue)});
 }
 
 void LocalClient::Send(Outgoing message) {

@@ -34,6 +34,8 @@ class LocalClient {
     uint64_t messages_left = 0;  // Ready messages that remain in the queue.
     amqp::Properties properties;
     base::Bytes body;
+    base::Bytes content;      // As its queue has stored it.
+    bool has_deaths = false;  // See Message.
   };
 
   // Enters the vhost. refusal() tells whether that has failed. `auditor` records the changes;
@@ -59,7 +61,8 @@ class LocalClient {
   void Publish(std::string exchange, std::string routing_key, const amqp::Properties& properties,
                base::Bytes body);
   // The same for a message from Get(); see ClientMessage::is_republished.
-  void Republish(std::string exchange, std::string routing_key, const Received& message);
+  // It keeps its exchange and its routing key. They choose the queues only if `queue` is empty.
+  void Republish(const Received& message, std::string queue);
   // Waits until all published messages are confirmed. Sets `routed` to whether each of them has
   // reached a queue.
   Refusal AwaitConfirms(bool* routed);

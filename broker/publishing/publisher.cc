@@ -61,6 +61,7 @@ struct Publisher::Checked {
   // The history of a moved message was written by a broker, so it continues here.
   bool HasDeaths() const {
     if (!is_moved()) return false;
+    if (message.is_republished) return message.had_deaths;
     const std::optional<amqp::TableView> headers = properties.headers();
     return headers && headers->Has("x-death");
   }
@@ -219,7 +220,10 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   if (message.stamp != nullptr) checked->description.producer = *message.stamp;
   // The queue remembers the id if the message was here before it moved away.
   if (checked->is_moved() || message.is_republished) checked->description.deduplication_id = {};
-  if (checked->is_moved()) return std::nullopt;
+  const Principal& principal = sender_.access->principal();
+  if (checked->is_moved() &&
+      (!message.is_republished || principal.HasTag(topology, "administrator")))
+    return std::nullopt;
   if (MayHaveCopies(*properties) && !message.is_republished) {
     if (Refusal refusal = checked->ReadCopies()) return refusal;
   }
@@ -230,7 +234,7 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   }
   if (properties->Has(amqp::Property::kUserId)) {
     Refusal refusal =
-        CheckUserId(sender_.access->principal(), *properties->user_id(),
+        CheckUserId(principal, *properties->user_id(),
                     {topology, sender_.client->vhost(), platform.config->backend_of_plain_names});
     if (refusal) return refusal;
   }

@@ -44,8 +44,8 @@ struct ClientMessage {
   bool wants_confirm = false;   // It gets the number confirms().last().
   bool selects_queues = false;  // The header kOnlyQueuesHeader applies.
   // If not null, another broker has routed the message to its queue of this name. The message goes
-  // to that queue alone, unchanged. Only for the node's own principal: the exchange and the routing
-  // key are stored without any check.
+  // to that queue alone, unchanged. Only for the node's own principal, or a republished message:
+  // the exchange and the routing key are stored without any check.
   const std::string* moved_to = nullptr;
   bool waits_at_quota = false;     // Otherwise a full vhost refuses it, if it wants a confirm.
   std::string_view envelope = {};  // See MessageHead.
@@ -54,6 +54,7 @@ struct ClientMessage {
   const queue::ProducerStamp* stamp = nullptr;
   // An operator has taken it from a queue. Its keys in CC and its deduplication id were used then.
   bool is_republished = false;
+  bool had_deaths = false;  // If it is republished: Message::has_deaths().
 
   uint64_t size() const { return body.size() + envelope.size(); }  // See Message::size().
 };

@@ -281,7 +281,7 @@ HttpResponse MoveMessages(const Context& context, const Request& request) {
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;
     bool routed = false;
-    client.Republish("", destination, *message);
+    client.Republish(*message, destination);
     refusal = client.AwaitConfirms(&routed);
     if (refusal || !routed) break;  // Close() requeues the message.
     client.Acknowledge(message->delivery_tag);

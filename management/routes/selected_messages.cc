@@ -19,6 +19,7 @@
 #include "management/http/body.h"
 #include "management/json/queue_rows.h"
 #include "management/route.h"
+#include "operations/messages/dead_letters.h"
 
 namespace warren::management {
 
@@ -56,10 +57,11 @@ constexpr size_t kTakenBytesMax = size_t{256} << 20;
 constexpr size_t kSelectedMax = 1000;
 constexpr absl::Duration kSelectionTimeout = absl::Seconds(10);
 
-enum class Action : uint8_t { kMove, kCopy, kDelete };
+enum class Action : uint8_t { kMove, kReturn, kCopy, kDelete };
 
 std::optional<Action> FindAction(std::string_view name) {
   if (name == "move") return Action::kMove;
+  if (name == "return") return Action::kReturn;
   if (name == "copy") return Action::kCopy;
   if (name == "delete") return Action::kDelete;
   return std::nullopt;
@@ -74,8 +76,11 @@ struct SelectionRequest {
 SelectionRequest ReadSelection(Body* body) {
   SelectionRequest asked;
   asked.action = FindAction(body->RequireText("action"));
-  if (body->Has("action") && !asked.action) body->Fail(Text("action must be move, copy or delete"));
+  if (body->Has("action") && !asked.action)
+    body->Fail(Text("action must be move, return, copy or delete"));
   asked.destination = body->TextOr("destination", "");
+  if (asked.action == Action::kReturn && asked.destination.empty())
+    body->Fail(Text("return needs the queue of the dead letters as its destination"));
   const json::value* const messages = body->Require("messages");
   if (messages == nullptr) return asked;
   if (!messages->is_array() || messages->get_array().size() > kSelectedMax) {
@@ -91,6 +96,16 @@ SelectionRequest ReadSelection(Body* body) {
     ++asked.selected[std::string(each.get_string().data(), each.get_string().size())];
   }
   return asked;
+}
+
+// As in a redrive: consumers rely on the exchange and the routing key, and so does the next death.
+void RestoreRoute(const std::string& queue, broker::LocalClient::Received* letter) {
+  const std::string encoded = letter->properties.Encode();
+  const auto death = operations::LatestDeath(
+      amqp::PropertiesView::Parse(encoded).value_or(amqp::PropertiesView()));
+  if (!letter->has_deaths || !death || death->queue != queue) return;
+  letter->exchange = death->exchange;
+  if (!death->routing_keys.empty()) letter->routing_key = death->routing_keys.front();
 }
 
 // Takes messages from the head of the queue until all selected ones have been found. The other
@@ -122,10 +137,9 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
                                                        message->properties, message->body.view()));
     if (found == asked.selected.end()) continue;
     if (asked.action != Action::kDelete) {
-      const bool returns = asked.destination.empty();
+      if (asked.action == Action::kReturn) RestoreRoute(asked.destination, &*message);
       bool routed = false;
-      client.Republish(returns ? message->exchange : "",
-                       returns ? message->routing_key : asked.destination, *message);
+      client.Republish(*message, asked.destination);
       refusal = client.AwaitConfirms(&routed);
       if (refusal) break;
       if (!routed) {
@@ -150,10 +164,11 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
 }  // namespace
 
 void AddSelectionRoutes(Routes* routes) {
-  routes->push_back(
-      {"POST", "/api/queues/{vhost}/{name}/messages/selected", Access::kVhost, ChangeSelected,
-       "Moves, copies or deletes selected messages: action, destination, messages (a list of their "
-       "fingerprints, which GET .../messages returns). Not in RabbitMQ"});
+  routes->push_back({"POST", "/api/queues/{vhost}/{name}/messages/selected", Access::kVhost,
+                     ChangeSelected,
+                     "Moves, returns, copies or deletes selected messages: action, destination, "
+                     "messages (a list of their "
+                     "fingerprints, which GET .../messages returns). Not in RabbitMQ"});
 }
 
 }  // namespace warren::management

@@ -3,6 +3,7 @@
 import unittest
 
 from tests.harness.amqp.wire import Value
+from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.interfaces.answers import get
 
@@ -48,3 +49,31 @@ class MessageActionsTest(unittest.TestCase):
         self.client.publish_confirmed("a", [b"order"], headers={"CC": Value("A", [Value("S", "b")])})
         self.assertEqual(self.post("b", "move", destination="c", count=50)["moved"], 1)
         self.assertEqual([self.bodies(name) for name in "abc"], [[b"order"], [], [b"order"]])
+
+    def test_a_parked_dead_letter_returns_with_its_routing_key(self):
+        self.declare("work", dead_letter_exchange="amq.direct", dead_letter_routing_key="failed")
+        for name in ("dead", "parked"):
+            self.declare(name)
+        for exchange, key, queue in (("amq.topic", "order.new", "work"), ("amq.direct", "failed", "dead")):
+            self.client.ask("queue.bind", {"queue": queue, "exchange": exchange, "routing-key": key})
+        self.node.api("POST", "/exchanges/%2F/amq.topic/publish",
+                      {"routing_key": "order.new", "properties": {}, "payload": "order", "payload_encoding": "string"})
+        self.post("work", "get", count=1, ackmode="reject_requeue_false", encoding="auto")
+        await_that(lambda: self.post("dead", "move", destination="parked", count=1)["moved"], "the dead letter is parked")
+        letter, = get(self.node, "/queues/%2F/parked/messages")
+        self.post("parked", "messages/selected", action="return", destination="work", messages=[letter["fingerprint"]])
+        returned, = get(self.node, "/queues/%2F/work/messages")
+        self.assertEqual((returned["exchange"], returned["routing_key"]), ("amq.topic", "order.new"))
+
+    def test_moving_needs_permissions(self):
+        for words in (("add_user", "ann", "secret"), ("set_user_tags", "ann", "management"), ("set_permissions", "ann", "", "", "q")):
+            self.node.ctl(*words)
+        for name in ("q", "other"):
+            self.declare(name)
+        self.client.publish_confirmed("q", [b"order"], **{"user-id": self.node.login[0]})
+        move = ("POST", "/queues/%2F/q/move", {"destination": "other", "count": 1})
+        self.assertEqual(self.node.api(*move, login=("ann", "secret"))[0], 401)
+        self.node.ctl("set_permissions", "ann", "", ".*", "q")
+        self.assertIn("user_id", self.node.api(*move, login=("ann", "secret"))[1]["reason"])
+        self.node.ctl("set_user_tags", "ann", "administrator")
+        self.assertEqual(self.node.api(*move, login=("ann", "secret"))[1]["moved"], 1)
