@@ -149,7 +149,7 @@ function Selection({
     body: { action, destination: target, messages: selected.map((each) => each.fingerprint) },
   });
   const call = (): Call => {
-    if (change === "return") return callFor("move", commonOrigin(selected));
+    if (change === "return") return callFor("return", commonOrigin(selected));
     if (change === "publish") return callFor("copy");
     return callFor(change, destination);
   };
@@ -160,7 +160,8 @@ function Selection({
       button: "Delete messages",
       name: queue,
       call: callFor("delete"),
-      done: "The selected messages were deleted.",
+      done: (outcome: Outcome) =>
+        outcome.missing > 0 ? outcomeText(outcome) : "The selected messages were deleted.",
       then: onDone,
     });
   return (
@@ -196,7 +197,7 @@ function Selection({
         )}
       </Action>
       <p class="hint">
-        Messages in front of the selected ones keep their positions, but are marked as redelivered.
+        Messages in front of the selected ones keep their positions and their delivery counts.
       </p>
     </div>
   );

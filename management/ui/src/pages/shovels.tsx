@@ -158,10 +158,13 @@ function AddShovel() {
   });
   const { values } = form;
   const host = values.vhost || firstVhost(vhosts);
+  // For a shovel, a URI without a virtual host means "/".
+  const inVhost = (uri: string) =>
+    uri === "amqp://" && host !== "/" ? `amqp:///${encodeURIComponent(host)}` : uri;
   const call = (): Call => {
     const value: { [key: string]: Json } = {
-      "src-uri": values.from,
-      "dest-uri": values.to,
+      "src-uri": inVhost(values.from),
+      "dest-uri": inVhost(values.to),
       "src-delete-after": values.end,
       ...toObject(values.entries),
     };
@@ -202,7 +205,7 @@ function AddShovel() {
         />
         <Text form={form} name="rate" label="Messages per second" type="number" hint="Empty: no limit" />
         <div class="break" />
-        <Text form={form} name="from" label="From the broker" required hint="amqp:// is this cluster" />
+        <Text form={form} name="from" label="From the broker" required hint="amqp:// is this vhost" />
         <Text form={form} name="source" label="From the queue" required={!has("src-exchange")} />
         <Text form={form} name="to" label="To the broker" required hint="amqp://user:password@host" />
         <Text
