@@ -43,6 +43,14 @@ spec:
           annotations:
             summary: Fewer nodes of cluster {{ $labels.rabbitmq_cluster }} answer than 15 minutes ago
             runbook_url: docs/troubleshooting.md#other-alerts
+        # Unlike the two rules above, it continues for a week, also while Prometheus reads another cluster.
+        - alert: WarrenClusterMissing
+          expr: count by (namespace, job) (last_over_time(rabbitmq_warren_groups[7d])) unless count by (namespace, job) (rabbitmq_warren_groups)
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            summary: No node of {{ $labels.job }} answers
+            runbook_url: docs/troubleshooting.md#other-alerts
         - alert: WarrenPodsNotReady
           expr: kube_statefulset_status_replicas_ready{statefulset=~".*(warren|rabbitmq).*"} < kube_statefulset_replicas
           for: 10m

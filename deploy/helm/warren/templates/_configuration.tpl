@@ -16,7 +16,7 @@ warren.cluster.timeout_factor = {{ .Values.clustering.timeoutFactor }}
 {{- end }}
 queue_leader_locator = balanced
 vm_memory_high_watermark.{{ .Values.memoryHighWatermark.type }} = {{ .Values.memoryHighWatermark.value }}
-disk_free_limit.{{ kindIs "string" .Values.diskFreeLimit | ternary "absolute" "relative" }} = {{ .Values.diskFreeLimit }}
+disk_free_limit.{{ regexMatch "^[0-9.]+$" (toString .Values.diskFreeLimit) | ternary "relative" "absolute" }} = {{ .Values.diskFreeLimit }}
 {{- if .Values.auth.tls.enabled }}
 listeners.ssl.default = 5671
 ssl_options.certfile = /etc/warren/tls/tls.crt
