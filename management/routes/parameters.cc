@@ -88,10 +88,6 @@ std::string WhyInvalid(const Context& context, const Request& request,
   const absl::StatusOr<std::string> owner =
       operations::OwnerFor(context, *request.caller.principal);
   parameter->user = owner.value_or(broker::OwnerName(*request.caller.principal));
-  // The links of such an upstream need none of its permissions, so they must outlast the user.
-  if (parameter->component.starts_with("federation-upstream") && check.own_vhosts.empty() &&
-      broker::IsCatalogAdministrator(*context.broker.topology(), parameter->user))
-    parameter->user.clear();
   // A shovel whose URIs have credentials or hosts does not act for its owner.
   if (!owner.ok() && (parameter->component != "shovel" || !check.own_vhosts.empty())) {
     check.errors.emplace_back(owner.status().message());
@@ -103,6 +99,10 @@ std::string WhyInvalid(const Context& context, const Request& request,
     check.errors.push_back(absl::StrCat("user \"", request.caller.user,
                                         "\" may not connect to vhost \"", vhost, "\""));
   }
+  // If the links stopped with the deletion of an administrator, their upstream queues could expire.
+  if (parameter->component.starts_with("federation-upstream") &&
+      broker::IsCatalogAdministrator(*context.broker.topology(), parameter->user))
+    parameter->user.clear();
   return check.ToText();
 }
 

@@ -222,6 +222,13 @@ class OwnerTest(FederationTest):
         self.east.default_client.publish("amq.fanout", "", b"after")
         self.assertEqual(self.get(self.west.default_client).body, b"after")
 
+    def test_a_link_within_the_cluster_outlasts_its_administrator(self):
+        self.start_as("administrator", uri="amqp://", exchange="amq.topic")
+        self.west.ctl("restart_federation_link", self.west.links()[0]["id"])
+        self.await_links(self.west, 1)
+        self.west.default_client.publish("amq.topic", "k", b"after")
+        self.assertEqual(self.get(self.west.default_client).body, b"after")
+
     def test_the_upstream_queue_does_not_expire_while_only_the_destination_fails(self):
         self.start_as("policymaker", expires=4000)
         self.west.ctl("restart_federation_link", self.west.links()[0]["id"])
