@@ -105,10 +105,15 @@ class LinkRunnerImpl final : public LinkRunner,
     status.backlog = progress_->backlog;
     if (status.state == LinkState::kRunning) {
       status.rate = progress_->throughput.rate();
-      status.lag = progress_->throughput.Lag(status.backlog, spec_.workers);
     }
     status.data = spec_.data;
     if (const auto run = run_ != nullptr ? run_ : LingeringRun()) run->Describe(&status);
+    if (status.state == LinkState::kRunning && status.backlog) {
+      // With a rate limit, most waiting messages can be in the link.
+      const uint64_t held =
+          status.held_messages - std::min(status.held_messages, status.isolated_messages);
+      status.lag = progress_->throughput.Lag(*status.backlog + held, spec_.workers);
+    }
     status.last_copies = progress_->memory.near_limit.last_copies();
     AddOnlyCopies(progress_->memory.near_limit.dropped(), &status);
     if (IsLingering(status)) {
