@@ -63,6 +63,7 @@ warren_library(
     migration/moved_counts.cc
     migration/old_cluster.cc
     migration/policy_ties.cc
+    migration/steps/link_backlogs.cc
     migration/steps/proof.cc
     migration/steps/start.cc
     migration/steps/status.cc

@@ -94,6 +94,34 @@ class MigrationTest(LinkTest):
         node.default_client.close()
         return node
 
+    def check_back_with_federation(self):
+        """The new cluster and a far site federate an exchange of each other."""
+        far = self.start_node("far")
+
+        def set_upstream(cluster, source, **keys):
+            cluster.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": source.uri, "reconnect-delay": 1, **keys}))
+
+        def publish(broker, exchange, count):
+            with contextlib.closing(broker.client()) as client:
+                for number in range(count):
+                    client.publish(exchange, "k", b"%d" % number)
+
+        for cluster, source, exchange in ((self.new, far, "amq.topic"), (far, self.new, "amq.fanout")):
+            with contextlib.closing(cluster.client()) as client:
+                self.queue(client, "federated", exchange)
+            set_upstream(cluster, source, **{"rate-limit": 10})
+            cluster.ctl("set_policy", "federate", f"^{exchange}$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+            await_that(lambda at=cluster: [row["status"] for row in at.rows("federation_status")] == ["running"], "the link runs")
+        self.migrate("back")
+        publish(self.old, "amq.fanout", 5)
+        set_upstream(far, self.old)
+        await_that(lambda: far.rows("list_queues", "name", "messages").count({"name": "federated", "messages": 5}),
+                   "the far site has the messages from before it has connected")
+        publish(far, "amq.topic", 120)
+        self.await_clients_gone()
+        self.assertIn("goes on collecting", self.migrate("finish").stderr)
+        self.assertEqual(sorted(map(int, self.drain(self.old, "federated"))), list(range(120)))
+
     def check_abort(self):
         self.api("POST", "definitions", {"queues": [queue("both", "quorum")], "parameters": [SHOVEL]})
         self.fill(self.old, "both", [b"old"])
@@ -239,6 +267,9 @@ class WarrenTest(MigrationTest):
         self.await_clients_gone()
         self.migrate("abort")
 
+    def test_going_back_keeps_the_messages_of_federation(self):
+        self.check_back_with_federation()
+
     def test_streams_stay_empty_without_the_stream_protocol(self):
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.fill(self.old, "log", [b"old"])
@@ -258,6 +289,16 @@ class WarrenTest(MigrationTest):
         self.api("POST", "definitions?pause_links=true", definitions)
         for cluster in (self.new, self.old):
             self.assertEqual([row["value"].get("paused") for row in cluster.rows("list_parameters")], [True, True])
+
+
+class FederatedRabbitMqTest(MigrationTest):
+    only_if_named = WITH_RABBITMQ
+
+    def test_going_back_keeps_the_messages_of_federation(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, ["rabbitmq_federation_management"], management=True)
+        self.await_api()
+        self.new = self.start_node("new")
+        self.check_back_with_federation()
 
 
 class RabbitMqTest(MigrationTest):

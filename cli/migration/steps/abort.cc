@@ -8,6 +8,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/steps/backlog.h"
+#include "cli/migration/steps/link_backlogs.h"
 #include "cli/migration/steps/proof.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
@@ -200,6 +201,7 @@ absl::Status AbortMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireEmptyFederationQueues(queues));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
+  WARREN_RETURN_IF_ERROR(AwaitLinkBacklogs(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   if (is_in) {
     migration.SetAborting();

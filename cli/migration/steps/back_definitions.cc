@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -17,6 +18,7 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr char kUpstreamType[] = "x-federation-upstream";
 constexpr const char* kOwnLinkKeys[] = {"rate-limit",         "workers",        "refused-queue",
                                         "src-delivery-limit", "delivery-limit", "all-queues"};
 // The keys of policies that RabbitMQ only accepts with a plugin.
@@ -192,16 +194,30 @@ class RabbitMqAdapter {
     return absl::OkStatus();
   }
 
+  // The name is "federation: EXCHANGE -> CLUSTER", perhaps followed by ":VHOST:EXCHANGE" or " A".
+  bool IsOfOtherSite(const json::value& object) const {
+    if (TextOf(FieldOf(object, "arguments"), "x-internal-purpose") != "federation") return false;
+    const std::string name = TextOf(object, "name") + " ";
+    const std::string own = " -> " + TextOf(all_, "original_cluster_name");
+    return !absl::StrContains(name, own + " ") && !absl::StrContains(name, own + ":");
+  }
+
   absl::Status CheckExchanges() {
     WARREN_ASSIGN_OR_RETURN(const json::value overview, rabbit_.Get("/api/overview"));
     std::set<std::string> types;
     for (const json::value& each : ListOf(overview, "exchange_types"))
       types.insert(TextOf(each, "name"));
-    // Links declare their own exchanges and queues.
+    // Links declare their own exchanges and queues. But those of other sites must collect messages
+    // in RabbitMQ before these sites connect to it.
     std::set<std::pair<std::string, std::string>> of_links;
     for (const char* const section : {"exchanges", "queues"}) {
-      FilterList(all_, section, [&](const json::value& each) {
+      FilterList(all_, section, [&](json::value& each) {
         if (FieldOf(FieldOf(each, "arguments"), "x-internal-purpose").is_null()) return true;
+        if (IsOfOtherSite(each)) {
+          if (TextOf(each, "type") == kUpstreamType && !types.contains(kUpstreamType))
+            EditField(each, "type") = "fanout";
+          return true;
+        }
         of_links.emplace(TextOf(each, "vhost"), TextOf(each, "name"));
         return false;
       });

@@ -46,6 +46,12 @@ absl::StatusOr<std::string> DescribeRemaining(const Migration& migration, Zeros 
           absl::StrCat(name, " is a stream, whose messages are not copied. Enable the plugin ",
                        "rabbitmq_stream in the old cluster, or delete the stream there"));
     }
+    if (queue.ready > 0 && queue.is_internal && queue.name.starts_with("federation: ")) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(name, " has ", *queue.ready, " messages in the old cluster, but no link. ",
+                       "Point the upstream of the other site to the old cluster until it has them, "
+                       "or delete the queue there"));
+    }
     if (queue.ready > 0 && (queue.is_internal || !is_linked)) {
       return absl::FailedPreconditionError(absl::StrCat(
           name, " has ", *queue.ready, " messages in the old cluster, but no link. If it is new, ",
