@@ -76,7 +76,8 @@ RoutingResult MessageRouter::RouteByTopic(const Topology& topology, const VhostV
   const std::optional<mqtt::Envelope> envelope = mqtt::Envelope::Of(publication.head);
   const bool has_one_key = !envelope || (envelope->topic.size() <= amqp::kShortStringMax &&
                                          envelope->topic.find('.') == std::string_view::npos);
-  if (has_one_key || !envelope->HasTopicOf(publication.head))
+  const bool names_a_queue = exchange.record().name.empty();  // As for a moved message.
+  if (has_one_key || names_a_queue || !envelope->HasTopicOf(publication.head))
     return RouteByKeys(topology, vhost, exchange, publication);
   const std::vector<std::string> of_topic = mqtt::KeysOf(envelope->topic);
   std::vector<std::string_view> keys(publication.keys.begin(), publication.keys.end());

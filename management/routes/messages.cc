@@ -16,6 +16,7 @@
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
 #include "management/route.h"
+#include "management/routes/selected_messages.h"
 
 namespace warren::management {
 namespace {
@@ -281,11 +282,15 @@ HttpResponse MoveMessages(const Context& context, const Request& request) {
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;
     bool routed = false;
+    left = message->messages_left + 1;
+    Readdress(context, vhost, destination, &*message);
     client.Republish(*message, destination);
     refusal = client.AwaitConfirms(&routed);
-    if (refusal || !routed) break;  // Close() requeues the message.
+    if (!refusal && !routed)
+      refusal = amqp::Refuse(amqp::ReplyCode::kNotFound, "the destination queue no longer exists");
+    if (refusal) break;  // Close() requeues the message.
     client.Acknowledge(message->delivery_tag);
-    left = message->messages_left;
+    --left;
     ++moved;
   }
   client.Close();

@@ -46,6 +46,16 @@ std::string Fingerprint(std::string_view exchange, std::string_view routing_key,
   return absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), size});
 }
 
+void Readdress(const Context& context, const std::string& vhost, const std::string& queue,
+               broker::LocalClient::Received* message) {
+  message->exchange.clear();
+  message->routing_key = queue;
+  // A retry queue would take its way back for a cycle, and drop the message.
+  broker::QueuePointer found;
+  message->has_deaths &=
+      context.FindQueue(vhost, queue, &found).ok() && !found->dead_letter.enabled;
+}
+
 namespace {
 
 using net::HttpResponse;
@@ -99,13 +109,15 @@ SelectionRequest ReadSelection(Body* body) {
 }
 
 // As in a redrive: consumers rely on the exchange and the routing key, and so does the next death.
-void RestoreRoute(const std::string& queue, broker::LocalClient::Received* letter) {
+// Returns false unless the broker has dead-lettered the message from this queue.
+bool RestoreRoute(const std::string& queue, broker::LocalClient::Received* letter) {
   const std::string encoded = letter->properties.Encode();
   const auto death = operations::LatestDeath(
       amqp::PropertiesView::Parse(encoded).value_or(amqp::PropertiesView()));
-  if (!letter->has_deaths || !death || death->queue != queue) return;
+  if (!letter->has_deaths || !death || death->queue != queue) return false;
   letter->exchange = death->exchange;
   if (!death->routing_keys.empty()) letter->routing_key = death->routing_keys.front();
+  return true;
 }
 
 // Takes messages from the head of the queue until all selected ones have been found. The other
@@ -137,7 +149,10 @@ HttpResponse ChangeSelected(const Context& context, const Request& request) {
                                                        message->properties, message->body.view()));
     if (found == asked.selected.end()) continue;
     if (asked.action != Action::kDelete) {
-      if (asked.action == Action::kReturn) RestoreRoute(asked.destination, &*message);
+      const bool returns =
+          asked.action == Action::kReturn && RestoreRoute(asked.destination, &*message);
+      if (!returns && !asked.destination.empty())
+        Readdress(context, vhost, asked.destination, &*message);
       bool routed = false;
       client.Republish(*message, asked.destination);
       refusal = client.AwaitConfirms(&routed);

@@ -2,7 +2,9 @@
 
 import unittest
 
+from tests.harness import mqtt
 from tests.harness.amqp.wire import Value
+from tests.harness.ports import free_port
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.interfaces.answers import get
@@ -10,7 +12,9 @@ from tests.interfaces.answers import get
 
 class MessageActionsTest(unittest.TestCase):
     def setUp(self):
-        self.node = self.enterContext(Node(management=True))
+        self.mqtt_port = free_port()
+        self.node = self.enterContext(Node(management=True, settings={
+            "warren.plugins.rabbitmq_mqtt": "true", "mqtt.listeners.tcp.1": f"127.0.0.1:{self.mqtt_port}"}))
         self.client = self.node.client()
 
     def declare(self, name, **arguments):
@@ -77,3 +81,21 @@ class MessageActionsTest(unittest.TestCase):
         self.assertIn("user_id", self.node.api(*move, login=("ann", "secret"))[1]["reason"])
         self.node.ctl("set_user_tags", "ann", "administrator")
         self.assertEqual(self.node.api(*move, login=("ann", "secret"))[1]["moved"], 1)
+
+    def test_an_expired_letter_passes_a_retry_queue(self):
+        self.declare("work", dead_letter_exchange="", dead_letter_routing_key="dead")
+        self.declare("retry", message_ttl=1, dead_letter_exchange="", dead_letter_routing_key="work")
+        self.declare("dead")
+        self.client.publish_confirmed("work", [b"order"], expiration="1")
+        await_that(lambda: self.post("dead", "move", destination="retry", count=1)["moved"], "the letter is moved")
+        self.assertEqual(await_that(lambda: self.bodies("work"), "the letter is back", 20), [b"order"])
+
+    def test_the_topic_of_mqtt_does_not_choose_the_destination(self):
+        for name in ("q", "park", "orders.eu"):
+            self.declare(name)
+        self.client.ask("queue.bind", {"queue": "q", "exchange": "amq.topic", "routing-key": "#"})
+        with mqtt.Client(self.mqtt_port, version=4) as device:
+            device.publish("orders.eu", b"order")
+        await_that(lambda: self.post("q", "move", destination="park", count=1)["moved"], "the message is moved")
+        parked, = self.client.take_all("park")
+        self.assertEqual((parked.fields["exchange"], parked.fields["routing-key"]), ("", "park"))

@@ -205,10 +205,12 @@ export function MoveMessages({ vhost, queue }: { vhost: string; queue: string })
   });
   return (
     <Fold title="Move messages">
-      <Action<{ moved: number; left: number }>
+      <Action<{ moved: number; left: number; reason?: string }>
         button="Move messages"
         call={call}
-        done={({ moved, left }) => `${plural(moved, "message")} moved, ${count(left)} left.`}
+        done={({ moved, left, reason }) =>
+          `${plural(moved, "message")} moved, ${count(left)} left.${reason ? ` ${reason}` : ""}`
+        }
       >
         <Text
           form={form}

@@ -193,7 +193,7 @@ function AddShovel() {
     <Fold title="Add a shovel">
       <Action button="Add shovel" call={call} done={`The shovel ${values.name} was added.`}>
         <VhostChoice form={form} vhosts={vhosts} selected={host} />
-        <Text form={form} name="name" label="Name" required />
+        <Text form={form} name="name" label="Name" required hint="Replaces a shovel of this name" />
         <Choice
           form={form}
           name="end"
