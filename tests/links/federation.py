@@ -203,10 +203,10 @@ class VhostTest(FederationTest):
 
 
 class OwnerTest(FederationTest):
-    def start_as(self, tag, **keys):
+    def start_as(self, tag, read=".*", **keys):
         """Links the exchanges amq.fanout by an upstream that the user "ann" sets."""
         self.east, self.west = self.start("east"), one_node(self.enterContext, "west", kind=Federated, management=True)
-        for words in (("add_user", "ann", "secret"), ("set_user_tags", "ann", tag), ("set_permissions", "ann", ".*", ".*", ".*")):
+        for words in (("add_user", "ann", "secret"), ("set_user_tags", "ann", tag), ("set_permissions", "ann", ".*", ".*", read)):
             self.west.ctl(*words)
         self.assertEqual(self.west.api("PUT", "/parameters/federation-upstream/%2F/up", login=("ann", "secret"),
                                        body={"value": {"uri": self.east.uri, "reconnect-delay": 1, **keys}})[0], 201)
@@ -228,6 +228,10 @@ class OwnerTest(FederationTest):
         self.await_links(self.west, 1)
         self.west.default_client.publish("amq.topic", "k", b"after")
         self.assertEqual(self.get(self.west.default_client).body, b"after")
+
+    def test_a_link_within_the_cluster_has_the_limits_of_its_administrator(self):
+        self.start_as("administrator", "^federation: |^amq", uri="amqp://", exchange="amq.topic")
+        await_that(lambda: "does not exist any more" in self.west.links()[0]["error"], "the link has acted for its owner", 20)
 
     def test_the_upstream_queue_does_not_expire_while_only_the_destination_fails(self):
         self.start_as("policymaker", expires=4000)
