@@ -253,8 +253,10 @@ void ShardBroker::OnExpired(GroupId group) {
   const auto topology = topology_->Current();
   const bool is_awaited = IsWaitingQueue(*queue) &&
                           (HasDeadLetters(shard_->Find(group)) || HasSource(*topology, *queue));
-  // The consumers of a migrating queue may be in the other cluster.
-  if (is_awaited || (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group)))) {
+  // The consumers of a migrating queue may be in the other cluster. So may a link of another site.
+  const bool is_of_link = queue->arguments.view().Has("x-internal-purpose");
+  if (is_awaited ||
+      (IsMigrating(*topology, *queue) && (is_of_link || MayHaveMessages(shard_->Find(group))))) {
     shard_->Ask(group, queue->members, queue::Touch{}, kTouchTimeout,
                 [](const replication::Reply&) {});
     return;

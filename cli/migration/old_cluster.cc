@@ -64,9 +64,39 @@ bool IsOutside(const std::optional<std::set<std::string>>& vhosts, const std::st
 
 }  // namespace
 
+namespace {
+
+// Federation within a cluster names its objects "federation: EXCHANGE -> CLUSTER", perhaps followed
+// by ":VHOST:EXCHANGE" or " A". No link of another cluster would read their copies.
+void DropOwnFederationObjects(json::value& definitions) {
+  const json::array& parameters = ListOf(definitions, "parameters");
+  const auto is_own_upstream = [](const json::value& each) {
+    return TextOf(each, "component") == "federation-upstream" && ReadsOwnExchange(each);
+  };
+  if (std::none_of(parameters.begin(), parameters.end(), is_own_upstream))
+    return;  // A site may be a namesake.
+  const std::string own = " -> " + TextOf(definitions, "original_cluster_name");
+  const auto is_own = [&own](const std::string& name) {
+    return name.starts_with("federation: ") &&
+           (absl::StrContains(name + " ", own + " ") || absl::StrContains(name, own + ":"));
+  };
+  for (auto& section : definitions.get_object()) {
+    const bool is_binding = section.key() == "bindings";
+    if (!section.value().is_array() ||
+        (!is_binding && section.key() != "queues" && section.key() != "exchanges"))
+      continue;
+    EraseRows(&section.value().get_array(), [&](const json::value& row) {
+      return is_own(TextOf(row, is_binding ? "destination" : "name"));
+    });
+  }
+}
+
+}  // namespace
+
 json::value SelectDefinitions(json::value definitions,
                               const std::optional<std::set<std::string>>& vhosts) {
   if (!definitions.is_object()) return definitions;
+  DropOwnFederationObjects(definitions);
   std::map<std::string, bool> is_needed;  // For the users that have permissions.
   for (const json::value& each : ListOf(definitions, "permissions")) {
     is_needed[TextOf(each, "user")] |= !IsOutside(vhosts, TextOf(each, "vhost"));
@@ -103,10 +133,12 @@ bool IsLink(const json::value& parameter) {
 }
 
 bool ReadsOwnExchange(const json::value& parameter) {
-  const json::value& shovel = FieldOf(parameter, "value");
-  const json::array& list = ListOf(shovel, "src-uri");
-  const auto uri = amqp::ParseUri(list.empty() ? TextOf(shovel, "src-uri") : TextOf(list.front()));
-  return FieldOf(shovel, "src-exchange").is_string() && uri.ok() && uri->host.empty();
+  const json::value& link = FieldOf(parameter, "value");
+  const bool is_shovel = TextOf(parameter, "component") == "shovel";
+  const char* const key = is_shovel ? "src-uri" : "uri";
+  const json::array& list = ListOf(link, key);
+  const auto uri = amqp::ParseUri(list.empty() ? TextOf(link, key) : TextOf(list.front()));
+  return (!is_shovel || FieldOf(link, "src-exchange").is_string()) && uri.ok() && uri->host.empty();
 }
 
 absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp::Uri> amqp_uris) {
@@ -188,6 +220,7 @@ absl::StatusOr<json::array> OldCluster::List(const std::string& path) const {
 
 absl::StatusOr<json::value> OldCluster::ReadDefinitions() const {
   WARREN_ASSIGN_OR_RETURN(json::value all, Get("/api/definitions"));
+  EditField(all, "original_cluster_name") = ToJsonString(reported_name_);  // RabbitMQ 3 omits it.
   json::value selected = SelectDefinitions(std::move(all), vhosts_);
   if (!ListOf(selected, "vhosts").empty()) return selected;
   return absl::FailedPreconditionError(

@@ -125,8 +125,9 @@ bool IsMigrationExchange(const std::string& name);
 
 // Returns whether a runtime parameter defines a shovel or an upstream.
 bool IsLink(const boost::json::value& parameter);
-// Returns whether a parameter defines a shovel from an exchange of its own cluster. Such a shovel
-// must run in both clusters: it only sees local publishers, and misses messages while it is paused.
+// Returns whether a parameter defines a shovel from an exchange of its own cluster, or an upstream
+// in that cluster. Such a link must run in both clusters: it only sees local publishers, and misses
+// messages while it is paused.
 bool ReadsOwnExchange(const boost::json::value& parameter);
 
 }  // namespace warren::cli

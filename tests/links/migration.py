@@ -94,6 +94,27 @@ class MigrationTest(LinkTest):
         node.default_client.close()
         return node
 
+    def check_federation_within(self):
+        self.api("POST", "definitions", {
+            "queues": [queue("federated", "classic")],
+            "bindings": [{"vhost": "/", "source": "amq.fanout", "destination": "federated", "destination_type": "queue",
+                          "routing_key": "#", "arguments": {}}],
+            "parameters": [{"vhost": "/", "component": "federation-upstream", "name": "own",
+                            "value": {"uri": "amqp://", "exchange": "amq.topic"}}],
+            "policies": [{**policy("amq.fanout", {"federation-upstream": "own"}), "apply-to": "exchanges"}]})
+        await_that(lambda: len(self.api("GET", "queues")) == 2, "the link has its queue")
+        self.migrate("start")
+        await_that(lambda: {"upstream": "own", "status": "running"} in self.new.rows("federation_status", "upstream", "status"),
+                   "the link runs here too")
+        self.assertEqual([row["name"] for row in self.new.rows("list_queues", "name") if row["name"] != "federated"],
+                         ["federation: amq.topic -> new:amq.fanout"])
+        with contextlib.closing(self.new.client()) as client:
+            client.publish("amq.topic", "k", b"order")
+            await_that(lambda: self.length(client, "federated"), "the message arrives")
+        self.await_clients_gone()
+        self.migrate("abort")
+        self.assertEqual(self.drain(self.old, "federated"), [b"order"])
+
     def check_back_with_federation(self):
         """The new cluster and a far site federate an exchange of each other."""
         far = self.start_node("far")
@@ -270,6 +291,29 @@ class WarrenTest(MigrationTest):
     def test_going_back_keeps_the_messages_of_federation(self):
         self.check_back_with_federation()
 
+    def test_federation_within_the_cluster_runs_in_both(self):
+        self.check_federation_within()
+
+    def test_the_queue_of_another_site_does_not_expire(self):
+        name = "federation: x -> far"
+        self.api("PUT", f"queues/%2F/{name.replace(' ', '%20').replace('>', '%3E')}",
+                 {"durable": True, "arguments": {"x-internal-purpose": "federation", "x-expires": 3000}})
+        self.enterContext(contextlib.closing(self.old.client())).ask("basic.consume", {"queue": name})
+        self.migrate("start")
+        time.sleep(8)  # Longer than x-expires.
+        self.assertIn(name, self.new.ctl("list_queues", "name"))
+        self.assertIn("unless its site connects there within 3 s", self.migrate("back", "--check", code=69).stdout)
+
+    def test_abort_refuses_while_a_new_shovel_brings_messages(self):
+        far = self.start_node("far")
+        self.migrate("start")
+        self.new.ctl("set_parameter", "shovel", "late", json.dumps({**SHOVEL["value"], "src-uri": far.uri}))
+        await_that(lambda: self.new.rows("shovel_status", "state") == [{"state": "running"}], "the shovel runs")
+        self.assertIn("shovel 'late'", self.migrate("abort", code=69).stderr)
+        self.new.ctl("pause_shovel", "late")
+        await_that(lambda: self.new.rows("shovel_status", "state") == [{"state": "paused"}], "the shovel is paused")
+        self.migrate("abort")
+
     def test_streams_stay_empty_without_the_stream_protocol(self):
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.fill(self.old, "log", [b"old"])
@@ -294,10 +338,15 @@ class WarrenTest(MigrationTest):
 class FederatedRabbitMqTest(MigrationTest):
     only_if_named = WITH_RABBITMQ
 
-    def test_going_back_keeps_the_messages_of_federation(self):
+    def setUp(self):
         self.old = start_rabbitmq(self.enterContext, lambda _: {}, ["rabbitmq_federation_management"], management=True)
         self.await_api()
         self.new = self.start_node("new")
+
+    def test_federation_within_the_cluster_runs_in_both(self):
+        self.check_federation_within()
+
+    def test_going_back_keeps_the_messages_of_federation(self):
         self.check_back_with_federation()
 
 

@@ -35,7 +35,7 @@ absl::StatusOr<std::string> DescribeActiveLinks(const Migration& migration) {
 absl::Status RequireEmptyLinkQueues(const std::vector<api::Queue>& queues, std::string_view prefix,
                                     const char* advice) {
   for (const api::Queue& queue : queues) {
-    if (queue.messages() == 0 || !queue.name().starts_with(prefix) ||
+    if (queue.messages() == 0 || queue.consumers() > 0 || !queue.name().starts_with(prefix) ||
         !absl::StrContains(queue.arguments().text(), "x-internal-purpose"))
       continue;
     return absl::FailedPreconditionError(
@@ -201,6 +201,7 @@ absl::Status AbortMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireEmptyFederationQueues(queues));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
+  WARREN_RETURN_IF_ERROR(RequireNoOtherInboundLinks(migration));
   WARREN_RETURN_IF_ERROR(AwaitLinkBacklogs(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   if (is_in) {

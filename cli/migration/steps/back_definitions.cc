@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -57,6 +56,7 @@ class RabbitMqAdapter {
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
     CheckConnectionLimits(all_, &findings_);
     CheckQueueLimits(migration_, all_, &findings_);
+    CheckExpiringLinkQueues();
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
     WARREN_RETURN_IF_ERROR(DropBindingsOfReservedNames());
@@ -72,6 +72,23 @@ class RabbitMqAdapter {
  private:
   void Lacks(const std::string& subject, const std::string& what) {
     AddLack(rabbit_, subject, what, &findings_);
+  }
+
+  // Nothing can keep them in RabbitMQ, because only their own sites may consume from them.
+  void CheckExpiringLinkQueues() {
+    const bool is_accepted = migration_.call().Has("accept-differences");
+    for (const json::value& queue : ListOf(all_, "queues")) {
+      const auto expires = CountOf(ArgumentsOfRow(queue), "x-expires");
+      if (!expires || TextOf(ArgumentsOfRow(queue), "x-internal-purpose") != "federation") continue;
+      findings_.Add(
+          is_accepted ? kDiffers : kFails, DescribeObject("queue", queue),
+          absl::StrCat(
+              "expires in RabbitMQ with its messages, unless its site connects there within ",
+              *expires / 1000, " s",
+              is_accepted ? ""
+                          : ": use --accept-differences, and then point that site to RabbitMQ "
+                            "before publishers move"));
+    }
   }
 
   void CheckVoidArguments() {
@@ -194,14 +211,6 @@ class RabbitMqAdapter {
     return absl::OkStatus();
   }
 
-  // The name is "federation: EXCHANGE -> CLUSTER", perhaps followed by ":VHOST:EXCHANGE" or " A".
-  bool IsOfOtherSite(const json::value& object) const {
-    if (TextOf(FieldOf(object, "arguments"), "x-internal-purpose") != "federation") return false;
-    const std::string name = TextOf(object, "name") + " ";
-    const std::string own = " -> " + TextOf(all_, "original_cluster_name");
-    return !absl::StrContains(name, own + " ") && !absl::StrContains(name, own + ":");
-  }
-
   absl::Status CheckExchanges() {
     WARREN_ASSIGN_OR_RETURN(const json::value overview, rabbit_.Get("/api/overview"));
     std::set<std::string> types;
@@ -213,7 +222,7 @@ class RabbitMqAdapter {
     for (const char* const section : {"exchanges", "queues"}) {
       FilterList(all_, section, [&](json::value& each) {
         if (FieldOf(FieldOf(each, "arguments"), "x-internal-purpose").is_null()) return true;
-        if (IsOfOtherSite(each)) {
+        if (TextOf(FieldOf(each, "arguments"), "x-internal-purpose") == "federation") {
           if (TextOf(each, "type") == kUpstreamType && !types.contains(kUpstreamType))
             EditField(each, "type") = "fanout";
           return true;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/uri.h"
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
 #include "proto/admin.grpc.pb.h"
@@ -79,7 +80,44 @@ std::string DescribeLink(const Migration::Link& link) {
   return Describe(component, vhost, name);
 }
 
+bool HasHost(const std::string& text) {
+  const auto uri = amqp::ParseUri(text);
+  return uri.ok() && !uri->host.empty();
+}
+
 }  // namespace
+
+absl::Status RequireNoOtherInboundLinks(const Migration& migration) {
+  const Migration::Scope& scope = migration.scope();
+  std::set<Migration::Link> others;
+  Node& node = migration.call().node();
+  WARREN_RETURN_IF_ERROR(
+      node.Read(&api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(),
+                [&](const api::FederationLink& link) {
+                  // The link of a queue fetches only for consumers.
+                  if (link.type() == "exchange" && link.status() != "paused" &&
+                      HasHost(link.uri()) && scope.vhosts.contains(link.vhost()))
+                    others.emplace("federation-upstream", link.vhost(), link.upstream());
+                }));
+  WARREN_RETURN_IF_ERROR(node.Read(&api::ShovelAdmin::Stub::ListShovels, api::ListShovelsRequest(),
+                                   [&](const api::Shovel& link) {
+                                     const auto to = amqp::ParseUri(link.destination());
+                                     if (link.state() != "paused" &&
+                                         !link.name().starts_with(kMigrationName) &&
+                                         HasHost(link.source()) && to.ok() && to->host.empty() &&
+                                         scope.vhosts.contains(to->vhost.value_or("/")))
+                                       others.emplace("shovel", link.vhost(), link.name());
+                                   }));
+  std::string obstacles;
+  for (const Migration::Link& link : others) {
+    if (!scope.links.contains(link)) absl::StrAppend(&obstacles, "\n  ", DescribeLink(link));
+  }
+  if (obstacles.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "these links would go on bringing messages to this cluster. Define them in the old cluster, ",
+      "and pause them here when they have no backlog; a static shovel in its configuration file:",
+      obstacles));
+}
 
 absl::Status AwaitLinkBacklogs(const Migration& migration) {
   std::map<Migration::Link, bool> links;

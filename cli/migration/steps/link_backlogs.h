@@ -1,5 +1,4 @@
-// Links from exchanges have queues of their own at their sources. The same link in the old cluster
-// has another queue, so it never gets the messages that waited before it began.
+// What must hold for the shovels and upstreams of this cluster before it is given up.
 #pragma once
 
 #include "absl/status/status.h"
@@ -8,8 +7,13 @@
 
 namespace warren::cli {
 
-// Waits until each such link of the scope runs in the old cluster, and has no backlog here. Warns
-// of the queues that will remain. Ignores paused links, so that an operator can give up a backlog.
+// A link from an exchange has its own queue at its source, which the same link in the old cluster
+// does not read. Waits until each such link of the scope runs in the old cluster, and has no
+// backlog here. Warns of the queues that will remain. Ignores paused links, so that an operator can
+// give up a backlog.
 absl::Status AwaitLinkBacklogs(const Migration& migration);
+
+// Refuses while a link that the migration will not pause brings messages from another cluster.
+absl::Status RequireNoOtherInboundLinks(const Migration& migration);
 
 }  // namespace warren::cli
