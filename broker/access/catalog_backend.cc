@@ -1,5 +1,6 @@
 #include "broker/access/catalog_backend.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -106,6 +107,19 @@ bool IsCatalogAdministrator(const Topology& topology, std::string_view owner) {
   const Credentials stored = OwnerCredentials(owner);
   return stored.backend == kInternalBackend &&
          CatalogUser(stored.user).HasTag(topology, "administrator");
+}
+
+bool IsUnrestrictedAdministrator(const Topology& topology, std::string_view owner,
+                                 const std::vector<std::string>& vhosts) {
+  const auto has_all = [&](const std::string& vhost) {
+    const cluster::Permission* const of = topology.FindPermission(owner, vhost);
+    bool has_topics = false;
+    topology.ForEachTopicPermission(owner, vhost,
+                                    [&has_topics](const auto&) { has_topics = true; });
+    return of != nullptr && of->configure == ".*" && of->write == ".*" && of->read == ".*" &&
+           !has_topics;
+  };
+  return IsCatalogAdministrator(topology, owner) && std::ranges::all_of(vhosts, has_all);
 }
 
 }  // namespace warren::broker

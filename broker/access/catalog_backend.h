@@ -2,7 +2,9 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/access/authenticator.h"
 
@@ -14,5 +16,8 @@ std::shared_ptr<AuthBackend> MakeCatalogBackend(TopologyFn topology);
 
 // `owner` is a result of OwnerName(). Returns false for users of other backends.
 bool IsCatalogAdministrator(const Topology& topology, std::string_view owner);
+// The same, if that user also has all permissions in these vhosts.
+bool IsUnrestrictedAdministrator(const Topology& topology, std::string_view owner,
+                                 const std::vector<std::string>& vhosts);
 
 }  // namespace warren::broker

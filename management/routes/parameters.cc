@@ -79,19 +79,6 @@ HttpResponse GetParameter(const Context& context, const Request& request) {
   return found.size == 0 ? NotFound() : AnswerObject(request, found.make(0, request.columns()));
 }
 
-// Returns whether the user is an internal administrator with all permissions in these vhosts.
-bool IsUnrestricted(const broker::Topology& topology, const std::string& user,
-                    const std::vector<std::string>& vhosts) {
-  const auto has_all = [&](const std::string& vhost) {
-    const cluster::Permission* const of = topology.FindPermission(user, vhost);
-    bool has_topics = false;
-    topology.ForEachTopicPermission(user, vhost, [&has_topics](const auto&) { has_topics = true; });
-    return of != nullptr && of->configure == ".*" && of->write == ".*" && of->read == ".*" &&
-           !has_topics;
-  };
-  return broker::IsCatalogAdministrator(topology, user) && std::ranges::all_of(vhosts, has_all);
-}
-
 // Sets the owner of the parameter. Returns the reasons why the caller may not store this value, one
 // per line.
 std::string WhyInvalid(const Context& context, const Request& request,
@@ -114,7 +101,8 @@ std::string WhyInvalid(const Context& context, const Request& request,
   }
   // If the links stopped with the deletion of an administrator, their upstream queues could expire.
   if (parameter->component.starts_with("federation-upstream") &&
-      IsUnrestricted(*context.broker.topology(), parameter->user, check.own_vhosts))
+      broker::IsUnrestrictedAdministrator(*context.broker.topology(), parameter->user,
+                                          check.own_vhosts))
     parameter->user.clear();
   return check.ToText();
 }
