@@ -17,8 +17,8 @@ namespace {
 namespace api = admin::v1;
 namespace json = boost::json;
 
-// A backlog is a second old, and lacks the messages that the link holds.
-constexpr int kLooksWithoutBacklog = 4;
+// One look per second. A link counts its backlog only every five seconds.
+constexpr int kLooksWithoutBacklog = 7;
 
 template <typename Row>
 bool HasCaughtUp(const Row& link) {
