@@ -16,7 +16,7 @@ using amqp::client::Reply;
 
 namespace {
 
-// Together longer than a link needs to start, and than a lost consumer stays.
+// Within these looks, a new link starts to consume, and the broker drops a lost consumer.
 constexpr int kLooksForNamesake = 7;
 constexpr absl::Duration kNamesakeInterval = absl::Seconds(4);
 

@@ -21,7 +21,7 @@ std::string UpstreamQueueName(const Origin& origin, const FederationLink& link);
 // `suffix`: 'A' or 'B'.
 std::string UpstreamExchangeName(const std::string& queue, char suffix);
 
-// The exchange links that exist now. The name of an upstream is not part of the name of its queue,
+// The links that are defined now. The name of an upstream is not part of the name of its queue,
 // so links to two upstreams share a queue if both lead to the same cluster. Thread safety: any.
 class CurrentLinks {
  public:

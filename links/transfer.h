@@ -45,8 +45,8 @@ class Transfer {
     std::string refused_queue{};   // See IsolatedMessages.
     bool rejects_refused = false;  // Without that queue: reject them instead of holding them.
     WhenEmpty when_empty = WhenEmpty::kContinue;
-    bool source_expires = false;  // Without a consumer. So it consumes before the sink is open.
-    bool is_wanted = true;        // See SetWanted().
+    bool source_expires = false;          // If true, the transfer consumes before the sink is open.
+    bool is_wanted = true;                // See SetWanted().
     std::function<void()> on_accepted{};  // The destination has a further message. May be null.
   };
   using MakeSink = absl::FunctionRef<std::unique_ptr<MessageSink>(MessageSink::Events)>;

@@ -52,7 +52,7 @@ struct ClientMessage {
   queue::Span delay = 0;           // Until its queues make it available.
   // If not null, it replaces the stamp in the headers. Only the broker may choose it.
   const queue::ProducerStamp* stamp = nullptr;
-  // An operator has taken it from a queue. Its keys in CC and its deduplication id were used then.
+  // An operator moves or copies a stored message. Its CC and its deduplication id are ignored.
   bool is_republished = false;
   bool had_deaths = false;  // If it is republished: Message::has_deaths().
 

@@ -74,7 +74,7 @@ void DropOwnFederationObjects(json::value& definitions) {
     return TextOf(each, "component") == "federation-upstream" && ReadsOwnExchange(each);
   };
   if (std::none_of(parameters.begin(), parameters.end(), is_own_upstream))
-    return;  // A site may be a namesake.
+    return;  // Objects with that name then belong to another site.
   const std::string own = " -> " + TextOf(definitions, "original_cluster_name");
   const auto is_own = [&own](const std::string& name) {
     return name.starts_with("federation: ") &&

@@ -50,7 +50,7 @@ void Readdress(const Context& context, const std::string& vhost, const std::stri
                broker::LocalClient::Received* message) {
   message->exchange.clear();
   message->routing_key = queue;
-  // A retry queue would take its way back for a cycle, and drop the message.
+  // With the message's earlier deaths, a retry queue would see a cycle, and drop the message.
   broker::QueuePointer found;
   message->has_deaths &=
       context.FindQueue(vhost, queue, &found).ok() && !found->dead_letter.enabled;

@@ -31,7 +31,7 @@ absl::StatusOr<std::string> DescribeActiveLinks(const Migration& migration) {
   return active == 0 ? "" : absl::StrCat(active, " links to pause");
 }
 
-// No link returns the messages of the queues that links have declared: they would lose their keys.
+// The queues of federation and shovels are not returned: their messages would lose their keys.
 absl::Status RequireEmptyLinkQueues(const std::vector<api::Queue>& queues, std::string_view prefix,
                                     const char* advice) {
   for (const api::Queue& queue : queues) {

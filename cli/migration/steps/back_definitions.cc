@@ -74,7 +74,7 @@ class RabbitMqAdapter {
     AddLack(rabbit_, subject, what, &findings_);
   }
 
-  // Nothing can keep them in RabbitMQ, because only their own sites may consume from them.
+  // Only a consumer keeps such a queue in RabbitMQ, and only the queue's own site may consume.
   void CheckExpiringLinkQueues() {
     const bool is_accepted = migration_.call().Has("accept-differences");
     for (const json::value& queue : ListOf(all_, "queues")) {

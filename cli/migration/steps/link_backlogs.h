@@ -1,4 +1,4 @@
-// What must hold for the shovels and upstreams of this cluster before it is given up.
+// Checks of this cluster's shovels and upstreams, for `abort` and for `finish` after `back`.
 #pragma once
 
 #include "absl/status/status.h"
