@@ -203,14 +203,17 @@ TEST_F(TlsTest, TlsHandshakeHasItsOwnDeadline) {
 }
 
 TEST_F(TlsTest, TlsDeadlineEndsWithTheHandshake) {
-  sockets_.tls_handshake_timeout = absl::Milliseconds(500);
+  sockets_.tls_handshake_timeout = absl::Hours(1);
+  sockets_.handshake_timeout = absl::Hours(3);
   TestServer server(sockets_, tls_);
   server.world().opens_at_once = false;
   TestClient client(server.port());
   ASSERT_TRUE(client.StartTls(Client()));
-  // When it is closed, more time than the TLS deadline has passed.
-  TestClient silent(server.port());
-  EXPECT_EQ(silent.Receive(1), "");
+  // The answer proves that the server has finished its part of the handshake too.
+  ASSERT_TRUE(client.Send("hello\n"));
+  ASSERT_EQ(client.Receive(6), "hello\n");
+  server.thread(0).Do([&] { server.SkipSeconds(2 * 3600); });
+  for (int turn = 0; turn < 2; ++turn) server.thread(0).Do([] {});  // Runs the expired timers.
   ASSERT_TRUE(client.Send("still here\n"));
   EXPECT_EQ(client.Receive(11), "still here\n");
 }
