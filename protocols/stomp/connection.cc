@@ -231,6 +231,10 @@ void Connection::Disconnect(std::string_view reason) {
   Close(ErrorHead("connection_forced", ""), base::Bytes::Copy(close_reason_ + "\n"));
 }
 
+void Connection::CheckPermissions() {
+  if (session_ != nullptr && !is_closing_) session_->CheckBindings();
+}
+
 void Connection::OnHeartbeatsMissed() {
   if (!is_closing_) close_reason_ = "no heartbeat from the client";
   Close("");

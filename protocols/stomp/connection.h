@@ -55,6 +55,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void RefuseUnfinished(const amqp::ReplyError& error) override;
   void SendHeartbeat() override { *output().Extend(1) = '\n'; }
   void OnHeartbeatsMissed() override;
+  void CheckPermissions() override;
   void OnCloseTimeout() override { SendLastFrame(); }
 
   const Config& config_;

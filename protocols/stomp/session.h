@@ -31,6 +31,8 @@ class StompSession final : public ClientChannel {
   bool IsBusy() const { return is_busy_ || receipt_bytes_ > kReceiptBytesMax; }
   void Flush();
   void FlushLater() override { connection_.RequestFlush(); }
+  // Closes the connection if the user may no longer subscribe to one of its topics or exchanges.
+  void CheckBindings();
   bool TakesMessages() const override {
     return !connection_.is_peer_gone() && connection_.TakesMessages();
   }
@@ -41,6 +43,8 @@ class StompSession final : public ClientChannel {
     std::string id = {};  // Empty if the client has given none.
     std::string queue = {};
     bool has_own_queue = false;  // The queue was declared for a topic or an exchange.
+    std::string exchange = {};   // With the key, the binding of its own queue.
+    std::string key = {};
     bool acknowledges = false;
     bool is_cumulative = false;
     uint64_t first_tag = UINT64_MAX;  // Lower ones belong to an earlier subscription with this id.

@@ -222,6 +222,28 @@ TEST_F(StompSessionTest, LateRefusalEndsTheConnection) {
   EXPECT_TRUE(IsOver());
 }
 
+TEST_F(StompSessionTest, RevokedTopicPermissionEndsItsSubscriber) {
+  for (const bool is_late : {false, true}) {
+    const std::string key = is_late ? "late" : "early";
+    broker_.backend.answers_late = is_late;
+    Reconnect();
+    client_->Send("SUBSCRIBE\nid:1\ndestination:/topic/" + key);
+    const auto revoke = [this](const std::string& forbidden) {
+      AnswerAll();
+      Received(*client_);
+      broker_.backend.ForbidTopic(Right::kRead, "amq.topic", forbidden);
+      ++broker_.backend.version;
+      for (const auto& [id, client] : broker_.replies.connections) client->OnPermissionsChanged();
+      AnswerAll();
+      client_->Run();
+      return Received(*client_);
+    };
+    EXPECT_EQ(revoke("other"), "");
+    EXPECT_EQ(revoke(key), "ERROR access_refused");
+    EXPECT_TRUE(IsOver());
+  }
+}
+
 TEST_F(StompSessionTest, LateAnswerForAClientThatHasLeftHasNoEffect) {
   broker_.backend.answers_late = true;
   Ask("SUBSCRIBE\nid:1\ndestination:q");

@@ -26,6 +26,8 @@ void StompSession::Subscribe() {
                             .queue = source->key,
                             .has_own_queue = source->kind == Address::Kind::kTopic ||
                                              source->kind == Address::Kind::kExchange,
+                            .exchange = source->exchange,
+                            .key = source->key,
                             .acknowledges = mode != "auto",
                             .is_cumulative = mode == "client"};
   Consumer::Options options;
@@ -84,6 +86,19 @@ void StompSession::StartConsumer(Subscription subscription, Consumer::Options op
   subscriptions_[options.tag] = std::move(subscription);
   Consume(std::move(queue), std::move(options),
           Then<Changed>([next = std::move(then)](Changed) mutable { next(); }));
+}
+
+void StompSession::CheckBindings() {
+  std::map<std::string, std::vector<std::string>> keys;  // By exchange.
+  for (const auto& [tag, subscription] : subscriptions_) {
+    if (subscription.has_own_queue) keys[subscription.exchange].push_back(subscription.key);
+  }
+  for (auto& [exchange, bound] : keys) {
+    access().Require({.exchange = exchange, .bound_keys = std::move(bound)},
+                     [this](const Refusal& refusal) {
+                       if (refusal) connection_.Fail(*refusal, "");
+                     });
+  }
 }
 
 void StompSession::Unsubscribe() {
