@@ -89,6 +89,7 @@ struct LocalClient::Outgoing {
   base::BytesChain body;
   bool is_republished = false;  // Only then the next fields are used.
   bool had_deaths = false;
+  std::string blind_keys = {};
   std::string envelope = {};
   std::string queue = {};
 };
@@ -149,7 +150,8 @@ class LocalClient::Channel final : public ClientChannel {
                                .moved_to = next.queue.empty() ? nullptr : &next.queue,
                                .envelope = next.envelope,
                                .is_republished = next.is_republished,
-                               .had_deaths = next.had_deaths});
+                               .had_deaths = next.had_deaths,
+                               .blind_keys = next.blind_keys});
       if (refusal || held_back_) return Fail(refusal ? *refusal : *held_back_);
       if (publisher().state() != Publisher::State::kAwaitsAccess) outgoing_.pop_front();
     }
@@ -325,6 +327,7 @@ void LocalClient::Republish(const Received& message, std::string queue) {
         .body = base::BytesChain(message.body),
         .is_republished = true,
         .had_deaths = message.has_deaths,
+        .blind_keys = JoinKeys(stored.BlindKeys()),
         .envelope = std::string(stored.envelope()),
         .queue = std::move(queue)});
 }

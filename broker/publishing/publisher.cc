@@ -66,6 +66,10 @@ struct Publisher::Checked {
     return headers && headers->Has("x-death");
   }
 
+  std::string_view BlindKeys() const {
+    return is_moved() && message.is_republished ? message.blind_keys : keys.blind;
+  }
+
   amqp::Properties& Change() {
     if (!changed) changed = amqp::Properties::DecodeValid(properties.bytes());
     return *changed;
@@ -307,7 +311,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
                 .routing_key = message.routing_key,
                 .properties = checked.StoredProperties(&changed),
                 .has_deaths = checked.HasDeaths(),
-                .blind_keys = checked.keys.blind,
+                .blind_keys = checked.BlindKeys(),
                 .envelope = message.envelope},
        .keys = checked.keys.all,
        .properties = checked.properties,

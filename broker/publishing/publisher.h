@@ -55,6 +55,8 @@ struct ClientMessage {
   // An operator moves or copies a stored message. Its CC and its deduplication id are ignored.
   bool is_republished = false;
   bool had_deaths = false;  // If it is republished: Message::has_deaths().
+  // If it is republished: its former keys in BCC, for its dead letter. See JoinKeys().
+  std::string_view blind_keys = {};
 
   uint64_t size() const { return body.size() + envelope.size(); }  // See Message::size().
 };

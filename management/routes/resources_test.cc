@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -186,6 +187,28 @@ TEST_F(ResourcesTest, MessagesAreMovedInOrder) {
   EXPECT_EQ(Post(path, R"({"destination":"q","count":1})").status, 400);
   EXPECT_EQ(Post(path, R"({"destination":"nosuch","count":1})").status, 400);
   EXPECT_EQ(Post("/api/queues/orders/nosuch/move", R"({"destination":"q","count":1})").status, 404);
+}
+
+TEST_F(ResourcesTest, MovedMessageKeepsItsBlindKeysForItsDeadLetter) {
+  ASSERT_EQ(Put("/api/queues/orders/other",
+                R"({"durable":true,"arguments":{"x-dead-letter-exchange":"x"}})")
+                .status,
+            201);
+  ASSERT_EQ(Post("/api/bindings/orders/e/x/q/q", R"({"routing_key":"blind"})").status, 201);
+  EXPECT_EQ(Post("/api/exchanges/orders/x/publish",
+                 R"({"routing_key":"open","payload":"one","payload_encoding":"string",
+                     "properties":{"headers":{"BCC":["blind"]}}})")
+                .status,
+            200);
+  EXPECT_EQ(Post("/api/queues/orders/q/move", R"({"destination":"other","count":1})").text,
+            R"({"moved":1,"left":0})");
+  EXPECT_EQ(Post("/api/queues/orders/other/get",
+                 R"({"count":1,"ackmode":"reject_requeue_false","encoding":"auto"})")
+                .status,
+            200);
+  for (int i = 0; i < 2'000 && GetMessages("ack_requeue_true").text == "[]"; ++i)
+    absl::SleepFor(absl::Milliseconds(10));
+  EXPECT_THAT(GetMessages("ack_requeue_false").text, HasSubstr(R"("payload":"one")"));
 }
 
 TEST_F(ResourcesTest, RouteIsFoundWithoutPublishing) {
