@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/text/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
+#include "cluster/parameters/link_position.h"
 #include "formats/stream/offset_spec.h"
 
 namespace warren::links {
@@ -49,12 +50,14 @@ StreamPosition::State StreamPosition::state() const {
 void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
   const amqp::Value start = StartOf(offset);
   const uint64_t hash = HashOf(stream, offset);
+  const bool is_restored = state_.stream == cluster::kUnreadStream;
   *this = StreamPosition(hash == state_.stream ? state()
                                                : State{.stream = hash,
                                                        .period = state_.period,
                                                        .shares_identity = state_.shares_identity});
   start_ = start;
   state_.depends_on_time = start.AsString() != nullptr && start != amqp::Value("first");
+  if (is_restored && !state_.depends_on_time) OnRewound();
 }
 
 std::optional<amqp::Value> StreamPosition::FindStartInNewStream() const {

@@ -14,6 +14,7 @@
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/link_control.h"
+#include "cluster/parameters/link_position.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
 
@@ -91,6 +92,24 @@ void RewindLinkPosition(const cluster::State& backup, cluster::Step& step, clust
   if (!backup.global_parameters().contains(name)) copies->steps.emplace_back(std::move(copy));
 }
 
+// A shovel that had no position yet may have read its stream after the backup.
+void RewindUnreadStream(const cluster::State& backup, const cluster::Step& step,
+                        cluster::Batch* positions) {
+  const auto* const put = std::get_if<cluster::PutParameter>(&step);
+  if (put == nullptr || put->parameter.component != cluster::kShovelComponent ||
+      !absl::StrContains(put->parameter.value_json, "x-stream-offset"))
+    return;
+  const cluster::Parameter& shovel = put->parameter;
+  const std::string name =
+      cluster::PrefixOfLinkPosition(shovel.component, shovel.vhost, shovel.name, 0) + "0";
+  if (backup.global_parameters().contains(name)) return;
+  const boost::json::object record{{"stream", cluster::kUnreadStream},
+                                   {"vhost", cluster::Fingerprint(shovel.vhost)},
+                                   {"servers", boost::json::array()}};
+  positions->steps.emplace_back(
+      cluster::PutGlobalParameter{{name, boost::json::serialize(record)}});
+}
+
 }  // namespace
 
 absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
@@ -130,6 +149,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     WARREN_RETURN_IF_ERROR(PauseLink(step));
     MarkMovedCountsIncomplete(step);
     RewindLinkPosition(backup, step, &batch);
+    RewindUnreadStream(backup, step, &batch);
     batch.steps.push_back(std::move(step));
   }
   for (const std::string& name : vhosts) {  // It may have been deleted after the cut.

@@ -15,6 +15,7 @@
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/json_text.h"
+#include "cluster/parameters/link_position.h"
 
 namespace warren::links {
 namespace {
@@ -22,13 +23,8 @@ namespace {
 constexpr absl::Duration kWriteInterval = absl::Seconds(5);
 constexpr uint64_t kAfterSwitchover = uint64_t{1} << 63;  // In Catalog::history.
 
-// The number of a node follows.
 std::string PrefixOfPosition(const LinkId& id) {
-  // No user can choose a name that has the position of another vhost's link.
-  const uint64_t hash =
-      cluster::Fingerprint(id.vhost, absl::StrCat(id.component, " ", id.worker, " ", id.name));
-  return absl::StrCat(cluster::kLinkPositionParameterPrefix, absl::Hex(hash, absl::kZeroPad16),
-                      "_");
+  return cluster::PrefixOfLinkPosition(id.component, id.vhost, id.name, id.worker);
 }
 
 std::string WithoutNode(const std::string& name) { return name.substr(0, name.rfind('_') + 1); }

@@ -141,6 +141,33 @@ class SuccessorTest(ShovelTest):
         self.assertEqual(self.get(far.default_client, "out").body, b"backlog")
         await_that(lambda: len(positions()) == 1, positions)
 
+    def test_a_shovel_that_is_restored_to_before_its_first_connection_skips_nothing(self):
+        far = one_node(self.enterContext, "far")
+        self.home = home = one_node(self.enterContext, "near")
+        self.queue(far.default_client, "in", queue_type="stream")
+        sources = {"amqp091": {}, "amqp10": {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}}
+        for name, source in sources.items():
+            self.queue(home.default_client, name)
+            self.shovel(far.uri, "amqp://", name, dest_queue=name, src_consumer_args={"x-stream-offset": "first"}, paused=True, **source)
+        backup = home.folder / "backup"
+        home.ctl("backup", backup)
+        self.publish(far, "in", [b"moved", LAST])
+        for name in sources:
+            home.ctl("resume_shovel", name)
+            self.assertEqual(self.bodies(home, name), [b"moved"])
+        await_that(lambda: len(re.findall(r"warren-link-\w+\s+2\b", far.ctl("list_stream_tracking", "in"))) == 2, "the source's positions")
+        for name in sources:
+            home.ctl("clear_parameter", "shovel", name)
+            home.ctl("delete_queue", name)
+        await_that(lambda: "link_position" not in home.ctl("list_global_parameters"), "the shovels have forgotten their positions")
+        home.ctl("restore", backup)
+        home.stop()
+        home.start()
+        self.publish(far, "in", [LAST])
+        for name in sources:
+            home.ctl("resume_shovel", name)
+            self.assertEqual(self.bodies(home, name), [b"moved"])
+
     def test_a_restored_shovel_skips_nothing_although_it_had_neither_an_offset_nor_a_message(self):
         far = one_node(self.enterContext, "far")
         self.queue(far.default_client, "in", queue_type="stream")
