@@ -254,29 +254,45 @@ bool MergeLimits(const cluster::VhostContent& vhost, bool replaces, cluster::Set
   return !added.empty();
 }
 
-// Returns a warning for each existing vhost in which existing users lack permissions that the
-// backup has. Their clients would be refused.
+std::string NameUsers(std::vector<std::string> users) {
+  constexpr size_t kNamedMax = 10;
+  const size_t count = users.size();
+  users.resize(std::min(count, kNamedMax));
+  return absl::StrCat("'", absl::StrJoin(users, "', '"), "'",
+                      count > kNamedMax ? absl::StrCat(", and ", count - kNamedMax, " more") : "");
+}
+
+// Returns warnings for each vhost in which users will lack permissions that the backup has. Their
+// clients would be refused.
 std::vector<std::string> WarnOfPermissions(const cluster::State& state,
                                            const std::vector<cluster::Step>& wanted) {
-  constexpr size_t kNamedMax = 10;
+  std::set<std::string> restored;  // Users precede their permissions.
+  std::map<std::string, std::vector<std::string>> missing;
   std::map<std::string, std::vector<std::string>> lacking;
   for (const cluster::Step& step : wanted) {
+    if (const auto* const user = std::get_if<cluster::PutUser>(&step)) restored.insert(user->name);
     const auto* const put = std::get_if<cluster::PutPermission>(&step);
-    if (put == nullptr || state.FindUser(put->permission.user) == nullptr) continue;
-    const cluster::VhostContent* const vhost = state.FindVhost(put->permission.vhost);
-    if (vhost != nullptr && !vhost->permissions.contains(put->permission.user))
-      lacking[put->permission.vhost].push_back("'" + put->permission.user + "'");
+    if (put == nullptr) continue;
+    const cluster::Permission& permission = put->permission;
+    const cluster::VhostContent* const vhost = state.FindVhost(permission.vhost);
+    if (state.FindUser(permission.user) == nullptr) {
+      if (!restored.contains(permission.user)) missing[permission.vhost].push_back(permission.user);
+    } else if (vhost != nullptr && !vhost->permissions.contains(permission.user)) {
+      lacking[permission.vhost].push_back(permission.user);
+    }
   }
   std::vector<std::string> warnings;
-  for (auto& [vhost, users] : lacking) {
-    if (const size_t count = users.size(); count > kNamedMax) {
-      users.resize(kNamedMax);
-      users.push_back(absl::StrCat("and ", count - kNamedMax, " more"));
-    }
+  warnings.reserve(missing.size() + lacking.size());
+  for (const auto& [vhost, users] : missing) {
+    warnings.push_back(absl::StrCat(
+        "these users of vhost '", vhost, "' do not exist, and --vhost restores no users: ",
+        NameUsers(users), "; add_user and set_permissions can add them"));
+  }
+  for (const auto& [vhost, users] : lacking) {
     warnings.push_back(
         absl::StrCat("vhost '", vhost,
                      "' existed, so these users have not got their permissions of the backup: ",
-                     absl::StrJoin(users, ", "), "; set_permissions can set them"));
+                     NameUsers(users), "; set_permissions can set them"));
   }
   return warnings;
 }

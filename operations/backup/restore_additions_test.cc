@@ -84,6 +84,17 @@ TEST_F(RestoreAdditionsTest, PermissionsThatAreLeftOutAreNamed) {
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
 }
 
+TEST_F(RestoreAdditionsTest, UsersThatAreLeftOutAreNamed) {
+  wanted_ = {cluster::testing::VhostOf("shop"),
+             cluster::PutPermission{{"app", "shop", ".*", ".*", ".*"}}};
+  EXPECT_EQ(
+      Plan(Stages::STAGE_DECLARE, false).warnings,
+      std::vector<std::string>{"these users of vhost 'shop' do not exist, and --vhost restores no "
+                               "users: 'app'; add_user and set_permissions can add them"});
+  wanted_.insert(wanted_.begin(), cluster::testing::UserOf("app"));
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
+}
+
 TEST_F(RestoreAdditionsTest, TheFederationNameIsOnlyAdvised) {
   wanted_ = {cluster::PutGlobalParameter{{cluster::kFederationNameParameter, R"("old")"}}};
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).steps.empty());
