@@ -85,9 +85,21 @@ std::map<std::string, Traits> IndexDefinitions(const json::value& definitions) {
       {"permissions", "permission"},
       {"topic_permissions", "topic permission"},
       {"users", "user"}};
+  // Each cluster's shovels have queues of their own. RabbitMQ exports only their bindings.
+  std::set<std::pair<std::string, std::string>> queues;
+  for (const json::value& row : ListOf(definitions, "queues")) {
+    if (!IsQueueOfShovel(FieldOf(row, "arguments")))
+      queues.emplace(TextOf(row, "vhost"), TextOf(row, "name"));
+  }
   std::map<std::string, Traits> objects;
   for (const auto& [section, kind] : kSections) {
-    for (const json::value& row : ListOf(definitions, section)) objects.insert(Identify(kind, row));
+    const bool is_queue = std::string_view(kind) == "queue";
+    for (const json::value& row : ListOf(definitions, section)) {
+      const bool has_queue = is_queue || TextOf(row, "destination_type") == "queue";
+      const std::string queue = TextOf(row, is_queue ? "name" : "destination");
+      if (!has_queue || queues.contains({TextOf(row, "vhost"), queue}))
+        objects.insert(Identify(kind, row));
+    }
   }
   return objects;
 }
@@ -116,6 +128,10 @@ std::set<std::string> TagsOfUser(const json::value& row) {
   std::set<std::string> tags = absl::StrSplit(TextOf(row, "tags"), ',', absl::SkipEmpty());
   for (const json::value& tag : ListOf(row, "tags")) tags.insert(TextOf(tag));  // Since 3.9.
   return tags;
+}
+
+bool IsQueueOfShovel(const json::value& arguments) {
+  return TextOf(arguments, "x-internal-purpose") == "shovel";
 }
 
 std::string DescribeBinding(const json::value& row) { return Identify("binding", row).first; }

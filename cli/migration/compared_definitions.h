@@ -33,6 +33,9 @@ absl::StatusOr<ComparedDefinitions> ComparePolicies(const OldCluster& old,
 // Returns the same text for equal bindings of both clusters. `row` has the format of definitions.
 std::string DescribeBinding(const boost::json::value& row);
 
+// Returns whether a queue with these arguments collects the messages of a shovel from an exchange.
+bool IsQueueOfShovel(const boost::json::value& arguments);
+
 std::set<std::string> TagsOfUser(const boost::json::value& row);
 
 // Returns the definitions of this cluster.

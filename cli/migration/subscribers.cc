@@ -70,6 +70,8 @@ absl::StatusOr<Side> ReadThere(const OldCluster& old) {
   Side side;
   size_t lookups = 0;
   for (const json::value& each : queues) {
+    if (IsQueueOfShovel(FieldOf(each, "arguments")))
+      side.queues[{TextOf(each, "vhost"), TextOf(each, "name")}].belongs_to_link = true;
     if (!IsTrue(each, "exclusive") && !HasGeneratedName(TextOf(each, "name"))) continue;
     // The lock of a handover can be so new that RabbitMQ does not report its owner.
     if (TextOf(each, "name").starts_with(absl::StrCat(kMigrationName, "-handover-"))) continue;
@@ -109,6 +111,9 @@ absl::Status AddVhostHere(Node& node, const std::string& vhost,
   api::ListQueuesRequest queues;
   queues.set_vhost(vhost);
   const auto add_queue = [&](const api::Queue& row) {
+    boost::system::error_code ignored;
+    if (IsQueueOfShovel(json::parse(row.arguments().text(), ignored)))
+      side->queues[{vhost, row.name()}].belongs_to_link = true;
     if (!row.exclusive() && !HasGeneratedName(row.name())) return;
     const auto owner = by_owner.find(row.owner_pid());
     side->queues[{vhost, row.name()}] = owner == by_owner.end() ? UnlinkedQueue() : owner->second;

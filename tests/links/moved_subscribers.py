@@ -84,10 +84,18 @@ class WarrenTest(migration.MigrationTest):
         self.api("POST", "definitions", {"queues": [queue("inbox"), queue("brief", auto_delete=True)], "parameters": [
             {**migration.SHOVEL, "value": {"src-uri": "amqp://", "src-exchange": "amq.topic", "src-exchange-key": "#",
                                            "dest-uri": "amqp://", "dest-queue": "inbox"}}]})
-        self.connect(self.old).ask("basic.consume", {"queue": "brief"})
+        consumer = self.connect(self.old)
+        consumer.ask("basic.consume", {"queue": "brief"})
         await_that(lambda: any(row["source"] == "amq.topic" for row in self.api("GET", "bindings")), "the shovel", TIMEOUT)
         self.migrate("start")
         await_that(lambda: "has no link" not in self.migrate("status").stderr, "no warning", TIMEOUT)
+        await_that(lambda: "shovel: " in self.new.ctl("list_bindings"), "the shovel of the new cluster", TIMEOUT)
+        self.assertNotIn("shovel: ", self.migrate("status").stderr)
+        consumer.close()
+        self.api("DELETE", "parameters/shovel/%2F/relay")
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", TIMEOUT)
+        report = json.loads(self.migrate("finish", "--formatter", "json").stdout)
+        self.assertEqual([row for row in report["differences"] if "shovel: " in row["subject"]], [])
 
     def test_check_promises_no_link_for_a_server_named_queue(self):
         self.declare(self.connect(self.old), "amq.fanout", **{"auto-delete": True, "durable": True})
