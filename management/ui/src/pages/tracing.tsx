@@ -38,13 +38,13 @@ async function stop(vhost: string) {
   await send({ method: "DELETE", path: api("queues", vhost, QUEUE) }).catch(() => {}); // The queue may have expired.
 }
 
-// Enables or disables tracing. Also sends the other settings, because the server resets missing ones.
+// Enables or disables tracing. Also sends the description and the tags, because the server would reset them.
 async function trace(vhost: string, tracing: boolean) {
-  const { description, tags, default_queue_type } = await get<Row>(api("vhosts", vhost));
+  const { description, tags } = await get<Row>(api("vhosts", vhost));
   await send({
     method: "PUT",
     path: api("vhosts", vhost),
-    body: { description, tags, default_queue_type, tracing },
+    body: { description, tags, tracing },
   });
 }
 

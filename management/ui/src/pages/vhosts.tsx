@@ -46,7 +46,7 @@ function PutVhost({ old }: { old?: Row }) {
     name: old?.name ?? "",
     description: old?.description ?? "",
     tags,
-    type: old?.default_queue_type ?? "classic",
+    type: "", // Sending the type that the API shows would detach the virtual host from the configuration.
     tracing: Boolean(old?.tracing),
   });
   const { values } = form;
@@ -56,7 +56,7 @@ function PutVhost({ old }: { old?: Row }) {
     body: {
       description: values.description,
       tags: values.tags,
-      default_queue_type: values.type,
+      ...(values.type ? { default_queue_type: values.type } : {}),
       tracing: values.tracing,
     },
     command: command(
@@ -65,8 +65,7 @@ function PutVhost({ old }: { old?: Row }) {
       values.name,
       ...(values.description ? ["--description", values.description] : []),
       ...(values.tags ? ["--tags", values.tags] : []),
-      "--default-queue-type",
-      values.type,
+      ...(values.type ? ["--default-queue-type", values.type] : []),
     ),
   });
   return (
@@ -79,7 +78,17 @@ function PutVhost({ old }: { old?: Row }) {
       {!old && <Text form={form} name="name" label="Name" required />}
       <Text form={form} name="description" label="Description" />
       <Text form={form} name="tags" label="Tags" hint="Separated by commas" />
-      <Choice form={form} name="type" label="Default queue type" options={["quorum", "classic", "stream"]} />
+      <Choice
+        form={form}
+        name="type"
+        label="Default queue type"
+        options={[
+          ["", old ? `unchanged (${old.default_queue_type})` : "as configured"],
+          "quorum",
+          "classic",
+          "stream",
+        ]}
+      />
       <Check form={form} name="tracing" label="Tracing" hint="Copies each message to amq.rabbitmq.trace" />
     </Action>
   );

@@ -172,6 +172,27 @@ story("a user gets a tag, and keeps the password", async ({ page, open, call }) 
   await call("DELETE", "/api/users/carla");
 });
 
+story(
+  "a virtual host follows the configured queue type until one is chosen",
+  async ({ page, open, call }) => {
+    const stored = async () =>
+      (await call("GET", "/api/definitions")).vhosts.find((each) => each.name === "plain").default_queue_type;
+    await open("#/vhosts");
+    let form = await openForm(page, "Add a virtual host");
+    await form.getByLabel("Name", { exact: true }).fill("plain");
+    await form.getByRole("button", { name: "Add virtual host" }).click();
+    await page.getByRole("heading", { name: "plain" }).waitFor();
+    assert.equal(await stored(), undefined);
+    form = await openForm(page, "Change");
+    await form.getByLabel("Default queue type").selectOption("quorum");
+    const saved = page.waitForResponse((response) => response.request().method() === "PUT");
+    await form.getByRole("button", { name: "Change virtual host" }).click();
+    await saved;
+    assert.equal(await stored(), "quorum");
+    await call("DELETE", "/api/vhosts/plain");
+  },
+);
+
 story("a protected virtual host cannot be deleted", async ({ page, open, call }) => {
   await call("PUT", "/api/vhosts/precious", {});
   await open("#/vhosts/precious");
