@@ -68,6 +68,11 @@ def check_values(helm):
                           capture_output=True, text=True, check=False)
     assert done.returncode != 0 and "'ldap'" in done.stderr and "'securePassword'" in done.stderr, done.stderr
 
+    sizes = "{memoryHighWatermark: {type: absolute, value: 2000000000}, diskFreeLimit: 3000000000}"
+    done = subprocess.run([helm, "template", "warren", CHART, "--values", "-"], input=sizes, capture_output=True, text=True, check=True)
+    for line in ("vm_memory_high_watermark.absolute = 2000000000", "disk_free_limit.absolute = 3000000000"):
+        assert line + "\n" in done.stdout, f"the configuration lacks the line {line}"
+
     def check(schema, values, where):
         for name, inner in schema.get("properties", {}).items():
             if (where, name) != ("", "global"):  # Every chart has it.

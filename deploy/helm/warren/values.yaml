@@ -112,7 +112,8 @@ backup:
 # For the quotas of new virtual hosts (default_limits), see docs/quotas.md.
 extraConfiguration: ""
 
-# Definitions that are imported at every start: a secret with the key load_definition.json.
+# Definitions that are imported at every start: a secret with the key load_definition.json. If they contain users,
+# auth.username is not created, as in RabbitMQ.
 loadDefinition:
   enabled: false
   existingSecret: ""
@@ -120,8 +121,8 @@ loadDefinition:
 # Publishers are blocked while a node uses more than this fraction of its memory limit. With the type absolute, the
 # value is a size, such as 2GB.
 memoryHighWatermark: {type: relative, value: 0.6}
-# Publishers are blocked while the disk of a node has less free space than this size. A number is a multiple of its
-# memory limit.
+# Publishers are blocked while the disk of a node has less free space than this size. A number below 1000 is a
+# multiple of its memory limit.
 diskFreeLimit: 1GiB
 
 persistence:

@@ -15,8 +15,10 @@ cluster_partition_handling = {{ .Values.clustering.partitionHandling }}
 warren.cluster.timeout_factor = {{ .Values.clustering.timeoutFactor }}
 {{- end }}
 queue_leader_locator = balanced
-vm_memory_high_watermark.{{ .Values.memoryHighWatermark.type }} = {{ .Values.memoryHighWatermark.value }}
-disk_free_limit.{{ regexMatch "^[0-9.]+$" (toString .Values.diskFreeLimit) | ternary "relative" "absolute" }} = {{ .Values.diskFreeLimit }}
+{{- /* Without toJson, a large number would get an exponent. */}}
+vm_memory_high_watermark.{{ .Values.memoryHighWatermark.type }} = {{ toJson .Values.memoryHighWatermark.value | trimAll "\"" }}
+{{- $disk := toJson .Values.diskFreeLimit | trimAll "\"" }}
+disk_free_limit.{{ regexMatch "^[0-9]{0,3}([.][0-9]*)?$" $disk | ternary "relative" "absolute" }} = {{ $disk }}
 {{- if .Values.auth.tls.enabled }}
 listeners.ssl.default = 5671
 ssl_options.certfile = /etc/warren/tls/tls.crt
