@@ -46,6 +46,11 @@ class StompSessionTest : public ::testing::Test {
       answer();
     }
   }
+  void RevokeTopic(const std::string& key) {
+    broker_.backend.ForbidTopic(Right::kRead, "amq.topic", key);
+    ++broker_.backend.version;
+    for (const auto& [id, client] : broker_.replies.connections) client->OnPermissionsChanged();
+  }
   bool IsOver() const { return client_->connection().IsOver(); }
 
   testing::InMemoryBroker broker_;
@@ -231,9 +236,7 @@ TEST_F(StompSessionTest, RevokedTopicPermissionEndsItsSubscriber) {
     const auto revoke = [this](const std::string& forbidden) {
       AnswerAll();
       Received(*client_);
-      broker_.backend.ForbidTopic(Right::kRead, "amq.topic", forbidden);
-      ++broker_.backend.version;
-      for (const auto& [id, client] : broker_.replies.connections) client->OnPermissionsChanged();
+      RevokeTopic(forbidden);
       AnswerAll();
       client_->Run();
       return Received(*client_);
@@ -241,6 +244,18 @@ TEST_F(StompSessionTest, RevokedTopicPermissionEndsItsSubscriber) {
     EXPECT_EQ(revoke("other"), "");
     EXPECT_EQ(revoke(key), "ERROR access_refused");
     EXPECT_TRUE(IsOver());
+  }
+}
+
+TEST_F(StompSessionTest, RevocationEndsASubscriptionInProgress) {
+  for (int turns = 0; turns < 6; ++turns) {
+    const std::string key = std::to_string(turns);
+    Reconnect();
+    client_->Feed("SUBSCRIBE\nid:1\ndestination:/topic/" + key + "\n\n" + '\0');
+    for (int turn = 0; turn < turns; ++turn) broker_.Turn();
+    RevokeTopic(key);
+    broker_.replies.connections.clear();  // A real broker may have announced the binding already.
+    EXPECT_EQ(Received(*client_), "ERROR access_refused") << "after " << turns << " turns";
   }
 }
 

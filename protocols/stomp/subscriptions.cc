@@ -76,7 +76,13 @@ void StompSession::DeclareAndConsume(const Address& source, Subscription subscri
   declarer().DeclareQueue(*std::move(queue), Then<QueueDeclared>([this, must_bind, binding,
                                                                   consume](const QueueDeclared&) {
     if (!must_bind) return consume(Changed());
-    declarer().Bind(binding, Then<Changed>(consume));
+    declarer().Bind(binding, Then<Changed>([this, binding, consume](Changed) {
+                      // CheckBindings() has not seen this subscription yet.
+                      access().Require({.exchange = binding.source, .bound_keys = {binding.key}},
+                                       [this, consume](const Refusal& refusal) {
+                                         if (ContinueUnless(refusal)) consume(Changed());
+                                       });
+                    }));
   }));
 }
 
