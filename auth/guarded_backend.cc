@@ -63,7 +63,7 @@ class GuardedBackend::RememberingPrincipal final
 
  private:
   static constexpr size_t kResourcesMax = 2048;
-  static constexpr size_t kRoutingKeysMax = 256;
+  static constexpr size_t kPublishedKeysMax = 256;
   struct Remembered {
     bool is_allowed = false;
     base::MonotonicTime at;
@@ -72,16 +72,19 @@ class GuardedBackend::RememberingPrincipal final
     std::optional<base::MonotonicTime> skipped_since = {};  // See OnSkipped().
   };
   using Answers = absl::flat_hash_map<std::string, Remembered>;
-  static constexpr char kHasRoutingKey = 'k';
+  static constexpr char kIsPublishedKey = 'p';
+  static constexpr char kIsBoundKey = 'b';
   static std::string KeyOf(const AccessRequest& request) {
+    const char use = request.right == broker::Right::kRead ? kIsBoundKey : kIsPublishedKey;
     return absl::StrCat(
-        std::string(1, request.key.empty() ? '-' : kHasRoutingKey), static_cast<int>(request.kind),
+        std::string(1, request.key.empty() ? '-' : use), static_cast<int>(request.kind),
         static_cast<int>(request.right), request.vhost.size(), ",", request.name.size(), ",",
         request.client_id.size(), ",", base::Text(request.vhost), base::Text(request.name),
         base::Text(request.client_id), base::Text(request.key));
   }
   Answers& AnswersFor(const std::string& key) const {
-    return key.front() == kHasRoutingKey ? routing_keys_ : resources_;
+    if (key.front() == kIsPublishedKey) return published_keys_;
+    return key.front() == kIsBoundKey ? bound_keys_ : resources_;
   }
   bool WasAllowed(const std::string& key) const;
   void Remember(const std::string& key, const Answer& answer, uint64_t expirations) const;
@@ -93,9 +96,11 @@ class GuardedBackend::RememberingPrincipal final
   const uint64_t first_tick_;
   mutable std::atomic<uint64_t> revocations_ = 0;
   mutable std::mutex mutex_;
-  // Guarded by mutex_. Separate, so that many routing keys do not displace a consumer's permission.
+  // Guarded by mutex_. Separate, so that many routing keys do not displace the permission of a
+  // consumer or a subscriber.
   mutable Answers resources_;
-  mutable Answers routing_keys_;
+  mutable Answers bound_keys_;
+  mutable Answers published_keys_;
 };
 
 Decision GuardedBackend::RememberingPrincipal::Decide(const AccessRequest& request,
@@ -202,7 +207,7 @@ void GuardedBackend::RememberingPrincipal::Remember(const std::string& key, cons
   }
   const bool keeps_refusal = guard_->is_cached_ && guard_->settings_.caches_refusals;
   if (answer.is_error || (!answer.is_allowed && !keeps_refusal)) return;
-  if (answers.size() >= (&answers == &resources_ ? kResourcesMax : kRoutingKeysMax)) {
+  if (answers.size() >= (&answers == &published_keys_ ? kPublishedKeysMax : kResourcesMax)) {
     answers.erase(answers.begin());
   }
   answers[key] = {

@@ -231,6 +231,25 @@ TEST_F(GuardedBackendTest, FailingServerKeepsOldPermissionsButGrantsNoNewOnes) {
   EXPECT_FALSE(other->Await().is_allowed);
 }
 
+TEST_F(GuardedBackendTest, PublishedKeysDoNotDisplaceSubscriptions) {
+  const broker::PrincipalPointer user = ConnectedUser();
+  const auto allows = [&](broker::Right right, int number, Answer answer) {
+    const auto later = std::make_shared<Later<Answer>>();
+    user->Ask({.kind = AccessRequest::Kind::kKey,
+               .right = right,
+               .vhost = "/",
+               .name = "amq.topic",
+               .key = std::to_string(number)},
+              Into(later));
+    Reply(std::move(answer));
+    return later->Await().is_allowed;
+  };
+  for (int i = 0; i < 300; ++i) allows(broker::Right::kRead, i, {.is_allowed = true});
+  for (int i = 0; i < 300; ++i) allows(broker::Right::kWrite, i, {.is_allowed = true});
+  for (int i = 0; i < 300; ++i)
+    ASSERT_TRUE(allows(broker::Right::kRead, i, {.is_error = true})) << i;
+}
+
 TEST_F(GuardedBackendTest, SlowServerDelaysNoClientButItsLateRefusalCounts) {
   const broker::PrincipalPointer user = ConnectedUser();
   const auto answer = Ask(*user);
