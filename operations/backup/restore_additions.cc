@@ -286,7 +286,7 @@ std::vector<std::string> WarnOfPermissions(const cluster::State& state,
   for (const auto& [vhost, users] : missing) {
     warnings.push_back(absl::StrCat(
         "these users of vhost '", vhost, "' do not exist, and --vhost restores no users: ",
-        NameUsers(users), "; add_user and set_permissions can add them"));
+        NameUsers(users), "; add them with their permissions and topic permissions"));
   }
   for (const auto& [vhost, users] : lacking) {
     warnings.push_back(

@@ -90,7 +90,8 @@ TEST_F(RestoreAdditionsTest, UsersThatAreLeftOutAreNamed) {
   EXPECT_EQ(
       Plan(Stages::STAGE_DECLARE, false).warnings,
       std::vector<std::string>{"these users of vhost 'shop' do not exist, and --vhost restores no "
-                               "users: 'app'; add_user and set_permissions can add them"});
+                               "users: 'app'; add them with their permissions and topic "
+                               "permissions"});
   wanted_.insert(wanted_.begin(), cluster::testing::UserOf("app"));
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, false).warnings.empty());
 }
