@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/clock.h"
 #include "base/status_macros.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/records/federation_name.h"
@@ -73,6 +74,9 @@ bool IsPositionIn(const std::string& vhost, const cluster::GlobalParameter& para
   return hash != nullptr && *hash == boost::json::value(cluster::Fingerprint(vhost));
 }
 
+// With its old life, nodes that have just deleted a position would delete it again.
+int64_t NewLife() { return absl::ToUnixMicros(base::SystemClock().WallNow()); }
+
 // A stream of Warren may have a later position than the restored destination. The copy is for a
 // link that runs already; see links::StoredPositions.
 void RewindLinkPosition(const cluster::State& backup, cluster::Step& step, cluster::Batch* copies) {
@@ -82,6 +86,7 @@ void RewindLinkPosition(const cluster::State& backup, cluster::Step& step, clust
   boost::json::value record = cluster::ParseStoredJson(put->parameter.value_json);
   if (!record.is_object()) return;
   record.get_object()["is_rewound"] = true;
+  record.get_object()["life"] = NewLife();
   put->parameter.value_json = boost::json::serialize(record);
   cluster::PutGlobalParameter copy = *put;
   std::string& name = copy.parameter.name;
@@ -103,7 +108,8 @@ void RewindUnreadStream(const cluster::State& backup, const cluster::Step& step,
   const std::string name =
       cluster::PrefixOfLinkPosition(shovel.component, shovel.vhost, shovel.name, 0) + "0";
   if (backup.global_parameters().contains(name)) return;
-  const boost::json::object record{{"stream", cluster::kUnreadStream},
+  const boost::json::object record{{"life", NewLife()},
+                                   {"stream", cluster::kUnreadStream},
                                    {"vhost", cluster::Fingerprint(shovel.vhost)},
                                    {"servers", boost::json::array()}};
   positions->steps.emplace_back(

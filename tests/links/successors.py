@@ -168,6 +168,27 @@ class SuccessorTest(ShovelTest):
             home.ctl("resume_shovel", name)
             self.assertEqual(self.bodies(home, name), [b"moved"])
 
+    def test_a_restore_right_after_the_deletion_of_a_shovel_rewinds_it(self):
+        far = one_node(self.enterContext, "far")
+        self.home = home = one_node(self.enterContext, "near")
+        self.queue(far.default_client, "in", queue_type="stream")
+        self.queue(home.default_client, "out")
+        self.shovel(far.uri, "amqp://", src_consumer_args={"x-stream-offset": "first"})
+        self.publish(far, "in", [LAST])
+        self.assertEqual(self.bodies(home, "out"), [])
+        await_that(lambda: "is_settled" in home.ctl("list_global_parameters"), "the position is stored")
+        backup = home.folder / "backup"
+        home.ctl("backup", backup)
+        self.publish(far, "in", [b"moved", LAST])
+        await_that(lambda: re.search(r"warren-link-\w+\s+3\b", far.ctl("list_stream_tracking", "in")), "the source has the position")
+        home.ctl("clear_parameter", "shovel", "s")
+        home.ctl("delete_queue", "out")
+        await_that(lambda: "link_position" not in home.ctl("list_global_parameters"), "the shovel has forgotten its position")
+        home.ctl("restore", backup)
+        self.publish(far, "in", [LAST])
+        home.ctl("resume_shovel", "s")
+        self.assertEqual(self.bodies(home, "out"), [b"moved"])
+
     def test_a_restored_shovel_skips_nothing_although_it_had_neither_an_offset_nor_a_message(self):
         far = one_node(self.enterContext, "far")
         self.queue(far.default_client, "in", queue_type="stream")
