@@ -12,11 +12,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/threads/notification.h"
 #include "base/threads/poll.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/configured_shovel.h"
 #include "cluster/parameters/shovel.h"
+#include "links/supervisor/in_process_stream.h"
 #include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 
@@ -101,6 +103,25 @@ TEST_F(ShovelsTest, APausedShovelWithAnInheritedIdLeavesItsRemoteQueue) {
       broker_->Submit(cluster::PutGlobalParameter{{cluster::kLinkIdParameter, R"("other")"}}).ok());
   EXPECT_FALSE(deletes_its_queue("amqp://127.0.0.1:1"));
   EXPECT_TRUE(deletes_its_queue("amqp://"));
+}
+
+// The node destroys the context of its links while its shards still run.
+TEST_F(ShovelsTest, AClosedConnectionLeavesItsContextAlone) {
+  base::Notification closed;
+  for (replication::ShardNo shard = 0; shard < broker_->shards(); ++shard) {
+    broker_->node().Post(
+        shard, [&closed](replication::Shard&) { EXPECT_TRUE(closed.WaitFor(absl::Minutes(1))); });
+  }
+  boost::asio::io_context context;
+  const auto stream = links::OpenInProcess(&context, broker_.get(), std::nullopt);
+  stream->Write({"AMQP"}, [](const absl::StatusOr<size_t>&) {});
+  stream->Close();
+  context.run();
+  closed.Notify();
+  for (replication::ShardNo shard = 0; shard < broker_->shards(); ++shard)
+    broker_->node().Do(shard, [](replication::Shard&) {});
+  context.restart();
+  EXPECT_EQ(context.poll(), 0u);
 }
 
 TEST_F(ShovelsTest, AShovelRunsAsLongAsItIsDefined) {

@@ -188,8 +188,15 @@ class InProcessStream final : public amqp::client::Stream,
     connection_.reset();
   }
 
+  // The context may be destroyed right after Close().
+  template <typename Task>
+  void OnClient(Task task) {
+    const absl::MutexLock lock(&mutex_);
+    if (!is_closed_) asio::post(context_, std::move(task));
+  }
+
   void EndSoon(absl::Status why) {
-    asio::post(context_, [self = shared_from_this(), why = std::move(why)] { self->End(why); });
+    OnClient([self = shared_from_this(), why = std::move(why)] { self->End(why); });
   }
 
   void Serve(base::MonotonicTime now) {
@@ -204,13 +211,12 @@ class InProcessStream final : public amqp::client::Stream,
     const bool is_new_deadline = next && next != armed_for_;
     if (!is_written && !has_output && !is_over && !is_new_deadline) return;
     if (is_new_deadline) armed_for_ = next;
-    asio::post(context_,
-               [self = shared_from_this(), is_written, is_over, is_new_deadline, now, next] {
-                 if (is_written) self->CompleteWrite();
-                 self->CompleteRead();
-                 if (is_new_deadline) self->ArmDeadline(now, *next);
-                 if (is_over) self->EndWhenRead();
-               });
+    OnClient([self = shared_from_this(), is_written, is_over, is_new_deadline, now, next] {
+      if (is_written) self->CompleteWrite();
+      self->CompleteRead();
+      if (is_new_deadline) self->ArmDeadline(now, *next);
+      if (is_over) self->EndWhenRead();
+    });
   }
 
   // Passes the client's bytes to the broker. Returns true if the client may write more.

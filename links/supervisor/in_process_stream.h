@@ -13,7 +13,7 @@ namespace warren::links {
 // amqp091::Connection::ActFor(). Without it, the broker checks the client's credentials.
 //
 // If the broker accepts no more connections, reading and writing fail. The stream must be closed
-// before the broker stops.
+// before the broker stops, and before `context` is destroyed.
 //
 //   client, thread of `context`            amqp091::Connection, its shard's thread
 //        Write() -- bytes ------------------> OnBytes()
