@@ -36,7 +36,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   template <typename T>
   using Ref = For<Io, T>&;
 
-  explicit Fields(Io* io) : Base(io) {}
+  explicit Fields(Io* stream) : Base(stream) {}
 
   void Of(Ref<uint8_t> byte) { io().Byte(byte); }
   void Of(Ref<BranchId> id) { io().LongName(id); }

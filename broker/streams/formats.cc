@@ -49,7 +49,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   template <typename T>
   using Ref = For<Io, T>&;
 
-  Fields(Io* io, uint32_t version) : Base(io), version_(version) {}
+  Fields(Io* stream, uint32_t version) : Base(stream), version_(version) {}
 
   void Of(Ref<GroupRole> value) { io().Choice(value, GroupRole::kRefused); }
   void Of(Ref<stream::NamedOffset> value) { io().Choice(value, stream::NamedOffset::kNext); }

@@ -76,7 +76,7 @@ class OutcomeRulesTest : public ::testing::Test {
     outcome.last.in[queue::Arrival::kPublished] = outcome.last.out.Sum();
   }
   void DeadLetterAll() {
-    record_->dead_letter = {.enabled = true, .exchange = "dlx"};
+    record_->dead_letter = {.enabled = true, .exchange = "dlx", .routing_key = {}};
     for (queue::Balance* const each : {&Outcome().first, &Outcome().middle, &Outcome().last})
       each->fates[queue::Fate::kDeadLettered] = each->Deaths();
   }
@@ -168,7 +168,7 @@ TEST_F(OutcomeRulesTest, QueueForTheLatestValueIsMeantToDrop) {
 }
 
 TEST_F(OutcomeRulesTest, OneDeadLetterWithoutATargetIsAWarningThatNamesItsFate) {
-  record_->dead_letter = {.enabled = true, .exchange = "dlx"};
+  record_->dead_letter = {.enabled = true, .exchange = "dlx", .routing_key = {}};
   for (const auto& [fate, summary] : {std::pair("missing_exchange", "does not exist"),
                                       {"no_binding", "no binding"},
                                       {"cycle", "cycle"},

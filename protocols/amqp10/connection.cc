@@ -68,7 +68,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
 }
 
 size_t Connection::SizeOfNext(std::string_view bytes) {
-  if (state_ == State::kSaslHeader || state_ == State::kAmqpHeader ||
+  if (state_ == State::kFirstHeader || state_ == State::kSecondHeader ||
       bytes.size() < kFrameHeaderBytes)
     return kFrameHeaderBytes;
   const auto size = amqp::FromBigEndian<uint32_t>(bytes.data());
@@ -88,7 +88,7 @@ size_t Connection::SizeOfNext(std::string_view bytes) {
 }
 
 bool Connection::OnFrame(const base::Bytes& frame) {
-  if (state_ == State::kSaslHeader || state_ == State::kAmqpHeader) {
+  if (state_ == State::kFirstHeader || state_ == State::kSecondHeader) {
     OnHeader(frame.view());
     return true;
   }

@@ -71,9 +71,9 @@ class Connection final : public SocketClient {
 
  private:
   enum class State : uint8_t {
-    kSaslHeader,  // Each of the first four expects what it names.
+    kFirstHeader,  // Each of the first four expects what it names.
     kSaslInit,
-    kAmqpHeader,
+    kSecondHeader,
     kOpenFrame,
     kOpen,
     kClosing,  // One side wants to close. From here on, input is ignored.
@@ -111,7 +111,7 @@ class Connection final : public SocketClient {
   void OnOpen(const Value& performative);
   void SendOpen();
 
-  State state_ = State::kSaslHeader;
+  State state_ = State::kFirstHeader;
   std::string challenged_mechanism_;  // The client has sent no initial response for it.
   std::string container_id_;
   amqp::PackedTable client_properties_;

@@ -13,7 +13,7 @@ namespace warren::broker::amqp10_protocol {
 
 // As in RabbitMQ, a client cannot skip SASL: the answer tells it so.
 void Connection::OnHeader(std::string_view header) {
-  const bool begins_sasl = state_ == State::kSaslHeader;
+  const bool begins_sasl = state_ == State::kFirstHeader;
   const std::string_view expected = begins_sasl ? kSaslHeader : kAmqpHeader;
   Write(expected);
   RequestFlush();
@@ -58,7 +58,7 @@ void Connection::AnswerLogin(bool is_accepted) {
   if (state_ != State::kSaslInit) return;
   Send(0, Code::kSaslOutcome, [is_accepted](Writer& writer) { writer.Ubyte(is_accepted ? 0 : 1); });
   if (!is_accepted) return Over();
-  state_ = State::kAmqpHeader;
+  state_ = State::kSecondHeader;
 }
 
 void Connection::OnOpen(const Value& performative) {

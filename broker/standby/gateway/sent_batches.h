@@ -12,6 +12,7 @@
 #include "base/monotonic_time.h"
 #include "standby/formats.h"
 #include "standby/send_window.h"
+#include "standby/sender.h"
 
 namespace warren::broker {
 
