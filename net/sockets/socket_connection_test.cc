@@ -218,20 +218,20 @@ TEST(SocketConnectionTest, BlockedConversationEndsWithItsPeer) {
 
 TEST(SocketConnectionTest, WholeHandshakeHasOneDeadline) {
   SocketSettings settings;
-  settings.handshake_timeout = absl::Milliseconds(50);
+  settings.handshake_timeout = absl::Hours(1);
   TestServer server(settings, std::nullopt);
   server.world().opens_at_once = false;
   TestClient slow(server.port());
   ASSERT_TRUE(slow.Send("a\n"));
   EXPECT_EQ(slow.Receive(2), "a\n");
-  EXPECT_THAT(server.AwaitClosed(1), ElementsAre("the handshake took too long"));
-  EXPECT_EQ(server.counters(0).handshakes_failed, 1u);
-
   TestClient quick(server.port());
   ASSERT_TRUE(quick.Send("open\n"));
   EXPECT_EQ(quick.Receive(5), "open\n");
-  TestClient third(server.port());  // When it is closed, more time than the deadline has passed.
-  EXPECT_EQ(third.Receive(1), "");
+
+  server.thread(0).Do([&] { server.SkipSeconds(2 * 3600); });
+  for (int turn = 0; turn < 2; ++turn) server.thread(0).Do([] {});  // Runs the expired timers.
+  EXPECT_THAT(server.AwaitClosed(1), ElementsAre("the handshake took too long"));
+  EXPECT_EQ(server.counters(0).handshakes_failed, 1u);
   ASSERT_TRUE(quick.Send("still here\n"));
   EXPECT_EQ(quick.Receive(11), "still here\n");
 }
