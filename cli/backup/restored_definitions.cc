@@ -74,7 +74,8 @@ bool IsPositionIn(const std::string& vhost, const cluster::GlobalParameter& para
   return hash != nullptr && *hash == boost::json::value(cluster::Fingerprint(vhost));
 }
 
-// With its old life, nodes that have just deleted a position would delete it again.
+// Returns a new `life` for a restored position. A node that has just deleted a position also
+// deletes each later record with the same `life`.
 int64_t NewLife() { return absl::ToUnixMicros(base::SystemClock().WallNow()); }
 
 // A stream of Warren may have a later position than the restored destination. The copy is for a

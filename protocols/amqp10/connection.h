@@ -71,9 +71,9 @@ class Connection final : public SocketClient {
 
  private:
   enum class State : uint8_t {
-    kFirstHeader,  // Each of the first four expects what it names.
+    kFirstHeader,  // Expects the protocol header of SASL.
     kSaslInit,
-    kSecondHeader,
+    kSecondHeader,  // Expects the protocol header of AMQP.
     kOpenFrame,
     kOpen,
     kClosing,  // One side wants to close. From here on, input is ignored.
