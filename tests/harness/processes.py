@@ -8,6 +8,7 @@ import time
 
 _TICKS = os.sysconf("SC_CLK_TCK")
 _PAGE = os.sysconf("SC_PAGE_SIZE")
+_FREEZE_SECONDS_MAX = 60
 _running = set()
 
 
@@ -18,6 +19,15 @@ def _stat(pid):
             return file.read().rsplit(b")", 1)[1].split()
     except (FileNotFoundError, ProcessLookupError):
         return None
+
+
+def _is_stopped(pid):
+    """Returns whether each thread of the process has stopped or ended."""
+    try:
+        threads = [_stat(f"{pid}/task/{thread}") for thread in os.listdir(f"/proc/{pid}/task")]
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+    return all(fields is None or fields[0] in b"TtZX" for fields in threads)
 
 
 class Group:
@@ -54,7 +64,13 @@ class Group:
         return total
 
     def freeze(self):
+        """Returns when all threads have stopped. On a busy machine, they run for a while after the signal."""
+        deadline = time.monotonic() + _FREEZE_SECONDS_MAX
         self.signal(signal.SIGSTOP)
+        while running := [pid for pid in self.pids() if not _is_stopped(pid)]:
+            assert time.monotonic() < deadline, f"the processes {running} have not stopped after SIGSTOP"
+            time.sleep(0.005)
+            self.signal(signal.SIGSTOP)  # For processes that have just started.
 
     def thaw(self):
         self.signal(signal.SIGCONT)

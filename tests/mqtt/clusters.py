@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import itertools
-import os
 import select
 import tempfile
 import threading
@@ -26,7 +25,6 @@ class WithCluster(MqttTest):
     def freeze(self, node):
         node.group.freeze()
         self.addCleanup(node.group.thaw)
-        os.waitid(os.P_PID, node.group.process.pid, os.WSTOPPED)  # Its threads may run a little longer.
 
     def hold_queue(self, topic):
         """Binds the classic queue q on node c to the topic, and freezes that node."""

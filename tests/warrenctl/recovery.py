@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -79,7 +78,6 @@ class CopiesOfDifferentTimesTest(WithRecovery):
 
         def take_snapshot(node):
             node.group.freeze()
-            os.waitid(os.P_PID, node.group.process.pid, os.WSTOPPED)
             shutil.copytree(node.data, f"{self.saved}/{node.name}", ignore=shutil.ignore_patterns("*.sock", "reserve"))
             node.group.thaw()
 
