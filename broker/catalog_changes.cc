@@ -24,6 +24,7 @@
 #include "broker/ports/reply_status.h"
 #include "cluster/catalog/records/limits.h"
 #include "cluster/catalog/records/refusals.h"
+#include "cluster/catalog/standby/copied_definitions.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/shovel.h"
@@ -99,6 +100,7 @@ cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
       return outcome;
     }
   }
+  command = cluster::WithOwnUserMarked(std::move(command), topology()->site());
   return base::Await<cluster::Outcome>([&](auto done) {
     core_->catalog().Submit(0, std::move(command), done, by == nullptr ? "" : by->user());
   });

@@ -147,6 +147,20 @@ class CopyTest(unittest.TestCase):
                 sites.switchover()
             self.assertNotEqual(east.attempt("authenticate_user", "keeper", "leaked").returncode, 0, revoke)
 
+    def test_a_new_password_on_the_standby_does_not_bring_a_deleted_user_back(self):
+        sites = self.enterContext(Sites(paired=False))
+        east, west = sites.east.node, sites.west.node
+        for node in (east, west):
+            node.ctl("add_user", "keeper", "leaked")
+        sites.pair("--keep-user", "keeper")
+        east.ctl("delete_user", "keeper")
+        sites.await_copy()
+        west.ctl("change_password", "keeper", "new")
+        sites.switchover()
+        sites.await_copy()
+        self.assertNotIn("keeper", [row["user"] for row in east.rows("list_users")])
+        west.ctl("authenticate_user", "keeper", "new")
+
     def test_a_site_copies_the_demotion_of_the_other_sites_kept_user(self):
         sites = self.enterContext(Sites(paired=False))
         east, west = sites.east.node, sites.west.node

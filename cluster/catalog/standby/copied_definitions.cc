@@ -104,10 +104,10 @@ constexpr char kSourceIdParameter[] = "internal_source_id";
 constexpr char kOwnUserParameter[] = "internal_own_user";
 
 // Includes the salt, so that a new password at the active site makes it an ordinary user.
-std::string MarkOf(const User& user) {
-  return absl::StrCat("\"", absl::BytesToHexString(user.name + user.password.bytes.substr(0, 4)),
-                      "\"");
+std::string MarkOf(const std::string& user, const PasswordHash& password) {
+  return absl::StrCat("\"", absl::BytesToHexString(user + password.bytes.substr(0, 4)), "\"");
 }
+std::string MarkOf(const User& user) { return MarkOf(user.name, user.password); }
 
 // Returns `own` without the tags that `other` lacks, and with the limits that `other` has set.
 User NarrowedTo(const User& other, User own) {
@@ -509,6 +509,23 @@ std::vector<Step> StepsTowards(const State& wanted, const State& own,
                                absl::FunctionRef<bool(GroupId source)> is_needed) {
   Steps steps = Differences(wanted, own, is_needed).Deletions();
   return steps.empty() ? Differences(wanted, own, is_needed).Additions() : steps;
+}
+
+Command WithOwnUserMarked(Command command, const Site& site) {
+  if (site.role != SiteRole::kStandby && site.role != SiteRole::kTakingOver) return command;
+  const auto* const batch = std::get_if<Batch>(&command);
+  const auto* const put = std::get_if<PutUser>(&command);
+  if (batch == nullptr && put == nullptr) return command;
+  Steps steps = batch != nullptr ? batch->steps : Steps{*put};
+  std::string mark;
+  for (const Step& step : steps) {
+    const auto* const user = std::get_if<PutUser>(&step);
+    if (user != nullptr && user->name == site.kept_user && user->password)
+      mark = MarkOf(user->name, *user->password);
+  }
+  if (mark.empty()) return command;
+  steps.emplace_back(PutGlobalParameter{{kOwnUserParameter, mark}});
+  return Batch{.steps = std::move(steps)};
 }
 
 }  // namespace warren::cluster

@@ -70,4 +70,8 @@ bool HasUnfinishedRestore(const State& copied);
 std::vector<Step> StepsTowards(const State& wanted, const State& own,
                                absl::FunctionRef<bool(GroupId source)> is_needed);
 
+// If `command` sets the password of a standby's kept user, returns it with a step that keeps the
+// other site from copying that user after a promotion. Returns any other command unchanged.
+Command WithOwnUserMarked(Command command, const Site& site);
+
 }  // namespace warren::cluster
