@@ -145,6 +145,7 @@ class LinkLogic {
   virtual void Begin(LinkRun* run) = 0;
   virtual Transfer* transfer() { return nullptr; }  // Null during the set-up.
   virtual void OnWake() {}
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): subclasses keep the pointer.
   virtual void OnData(std::shared_ptr<const LinkData> /*data*/) {}
   // Called when the link is told to stop. It goes on until `done`, without a time limit.
   virtual void BeforeStop(base::Callback<void()> done) { done(); }
