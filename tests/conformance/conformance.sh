@@ -14,19 +14,17 @@ Prints a line per client, the details of failures, and `N passed, N failed`.
 HELP
 }
 
-# The Debian packages of a client. npm may already be installed with Node.js from another source.
+# The Debian packages of a client. Every build has Node.js and npm.
 conformance_packages() {
   case $1 in
     pika) echo python3 python3-pika ;;
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
-    amqplib | rhea | stream_js) command -v npm >/dev/null || echo nodejs npm ;;
     proton) echo python3-pika python3-qpid-proton python3-stomp ;;
     mqtt) echo python3-pika python3-qpid-proton python3-stomp python3-paho-mqtt mosquitto-clients ;;
     stomp_py) echo python3-pika python3-stomp ;;
     mqtt_js | stompjs)
       echo python3-pika
-      command -v npm >/dev/null || echo nodejs npm
       command -v "${CHROMIUM:-chromium}" >/dev/null || echo chromium
       ;;
     amqp_tools) echo amqp-tools ;;
@@ -83,6 +81,7 @@ conformance() {
   fi
 
   local client
+  ensure_packages
   # shellcheck disable=SC2046 # A word for each package.
   ensure_installed $(for client in "${clients[@]}" server; do conformance_packages "$client"; done)
   for client in "${clients[@]}"; do

@@ -59,6 +59,7 @@ cat >"$box/bin/dpkg-query" <<'FAKE'
 for package; do
   case $package in
     -* | *'${'*) ;;
+    nodejs | npm) ;;
     ninja-build) [ -e "$BOX/installed" ] && echo "installed 1.11" ;;
     mold) if [ -e "$BOX/installed" ]; then echo "installed 1.10"; else echo "config-files 1.10"; fi ;;
     libboost-dev) echo "installed ${BOOST:-1.83.0.2}" ;;
@@ -77,6 +78,7 @@ FAKE
 printf '#!/bin/sh\necho "${FAKE_UID:-0}"\n' >"$box/bin/id"
 printf '#!/bin/sh\necho "sudo $*" >>"$BOX/apt.log"\n[ "$1" = -n ] && shift\nexec "$@"\n' \
   >"$box/bin/sudo"
+for tool in node npm; do printf '#!/bin/sh\n' >"$box/bin/$tool"; done
 chmod +x "$box"/bin/*
 door() { env BOX="$box" FAKE_UID="${uid:-0}" PATH="$box/bin:$PATH" "$box/dev" "$@"; }
 forget() { rm -rf "$box/build" "$box/installed" "$box/apt.log" "$box/broken"; }
@@ -126,6 +128,10 @@ while [ -e "/proc/$pid" ]; do sleep 0.01; done
 run door up
 expect "a further up starts what has ended" contains "$status $err" "dev: restarted node 2"
 pid=$(<"$box/build/up/node-2/pid")
+mkdir -p "$box/build/release/management/ui"
+echo 'UiFiles() { return {}; }' >"$box/build/release/management/ui/ui_files.cc"
+run door up
+expect "up does not promise a web UI that was not built" contains "$out" "web UI    not built"
 run door down
 expect "down stops the cluster" contains "$status $err" "0 dev: the cluster has stopped"
 expect "down has waited for its end" test ! -e "/proc/$pid"
@@ -196,7 +202,7 @@ run door setup
 expect "a failed setup is tried again" test "$status" = 1
 
 forget
-rm "$box/bin/sudo"
+rm "$box"/bin/{sudo,node,npm}
 # Only the tools that ./dev uses, without sudo.
 for tool in bash env cat sed dpkg grep mkdir touch dirname rm; do
   ln -sf "$(command -v $tool)" "$box/bin/$tool"
@@ -204,6 +210,7 @@ done
 run env BOX="$box" FAKE_UID=1000 PATH="$box/bin" "$box/dev" setup
 expect "without root and sudo it fails" test "$status" = 1
 expect "without root and sudo it says what to run" contains "$err" "As root, run: apt-get update"
+expect "the web UI needs Node.js" contains "$err" "ninja-build, nodejs, npm"
 
 rm "$box/bin/dpkg-query" "$box/bin/apt-get"
 run env BOX="$box" PATH="$box/bin" "$box/dev" setup

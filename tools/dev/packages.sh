@@ -12,6 +12,8 @@ ensure_packages() {
 
   local -a wanted
   mapfile -t wanted < <(grep -v -e '^#' -e '^$' "$packages_file")
+  # For the web UI. Many users have Node.js from another source than Debian.
+  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then wanted+=(nodejs npm); fi
   if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
     ensure_tools_by_hand "${wanted[@]}"
     return

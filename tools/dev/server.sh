@@ -71,7 +71,12 @@ print_cluster() {
   done
   printf 'user      %s\n' "$user"
   printf 'password  %s\n' "$password"
-  printf 'web UI    http://%s\n' "$(node_address 1 management)"
+  if lacks_web_ui "$preset"; then
+    printf 'HTTP API  http://%s/api\n' "$(node_address 1 management)"
+    printf 'web UI    not built: it needs Node.js, npm and the npm registry. To try again: ./dev down && ./dev up\n'
+  else
+    printf 'web UI    http://%s\n' "$(node_address 1 management)"
+  fi
   printf 'metrics   http://%s/metrics\n' "$(node_address 1 http)"
   printf 'status    build/%s/bin/warrenctl -n build/up/node-1/data cluster_status\n' "$preset"
   printf 'load      ./dev build %s warren-perf && build/%s/bin/warren-perf -h amqp://%s:%s@%s -u demo -qq -r 1000\n' \
@@ -112,6 +117,7 @@ command_up() {
     if [[ -z $(running_node "$number") ]]; then missing+=("$number"); fi
   done
   if ((${#missing[@]} > 0)); then
+    retry_web_ui "$preset"
     build "$preset" warrend warrenctl
     make_configs
   fi

@@ -19,16 +19,19 @@ usage: ./dev ui test [NAME]     check types and format, run the unit tests, then
                                 (http://127.0.0.1:15672)
        ./dev ui format          format the sources
 
-They need Node.js 20 or later, npm, and all but dev and format also Chromium, on PATH or in CHROMIUM.
+They need Node.js 18 or later, npm, and all but dev and format also Chromium, on PATH or in CHROMIUM.
 HELP
 }
 
-# Node.js may already be installed from another source than Debian.
+# lacks_web_ui PRESET: management/ui/tools/bundle.sh writes an empty list if Node.js, npm or its registry are not available.
+lacks_web_ui() { grep -qs 'UiFiles() { return {}; }' "$root/build/$1/management/ui/ui_files.cc"; }
+
+# retry_web_ui PRESET: makes the next build try again to include the UI.
+retry_web_ui() { if lacks_web_ui "$1"; then rm "$root/build/$1/management/ui/ui_files.cc"; fi; }
+
 ui_packages() {
-  local -a missing=()
-  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then missing+=(nodejs npm); fi
-  if [[ ${1:-} == chromium && -z ${CHROMIUM:-} ]] && ! command -v chromium >/dev/null; then missing+=(chromium); fi
-  if ((${#missing[@]} > 0)); then install_packages "${missing[@]}"; fi
+  ensure_packages
+  if [[ ${1:-} == chromium && -z ${CHROMIUM:-} ]] && ! command -v chromium >/dev/null; then install_packages chromium; fi
   if ! quietly npm-ui sh "$root/management/ui/tools/packages.sh" all; then
     fail "npm could not install the packages of the web UI; the lines above say why"
   fi
