@@ -62,12 +62,12 @@ slow_fuzz() {
 }
 
 slow_rabbitmq-links() {
-  prepare_nodes && prepare ./dev setup rabbitmq || return
+  prepare_nodes && prepare_rabbitmq || return
   stage "links with RabbitMQ" brief links_with_rabbitmq
 }
 
 slow_rabbitmq-answers() {
-  prepare_nodes && prepare ./dev setup rabbitmq || return
+  prepare_nodes && prepare_rabbitmq || return
   stage "HTTP API compared with RabbitMQ's" brief python3 -m tests.http_api.comparison
   stage "programs compared with RabbitMQ" brief ./dev compare --seeds 3701..5200
 }
@@ -158,6 +158,11 @@ prepare() {
 
 prepare_nodes() { prepare ./dev build release warrend warrenctl; }
 
+# The tests that need the other version would only skip themselves.
+prepare_rabbitmq() {
+  prepare ./dev setup rabbitmq && prepare noting_skips python3 -m tests.harness.rabbitmq_versions
+}
+
 # without_reports COMMAND...: also fails if a sanitizer has reported an error in any process. The command itself can
 # miss that, because tests kill nodes, start them again, and delete their logs.
 without_reports() {
@@ -173,7 +178,7 @@ without_reports() {
 # noting_skips COMMAND...: for commands that succeed although this machine cannot run some of their tests.
 noting_skips() {
   "$@" 2>&1 | tee "$reports/skips" || return
-  grep -E '^([^ ]+: )?skipped([:,]| the)' "$reports/skips" >>"$reports/skipped" || true
+  grep -E '^([^ ]+: )?skipped([:,]| the)|^warren-chaos: [^ ]+: without ' "$reports/skips" >>"$reports/skipped" || true
 }
 
 # Prints the commit, with a plus sign if files differ from it.
@@ -193,6 +198,8 @@ run_slow_stage() {
     echo "ci: $1 has failed. To repeat it: ./dev check $1"
   elif [[ -s $reports/skipped ]]; then
     echo "ci: $1 does not count as passed: $(head -n 1 "$reports/skipped")"
+    cp "$reports/skipped" "$reports/${#failed[@]}"
+    failed+=("$1 has skipped tests")
   else
     { grep -sv "^$1 " "$record"; echo "$1 $(date -u +%FT%TZ) $commit $seconds"; } | LC_ALL=C sort >"$reports/record"
     cp "$reports/record" "$record"

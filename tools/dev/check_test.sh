@@ -10,13 +10,14 @@ mkdir -p "$box"/{.ci,tools/dev,build/{fakes,asan/bin,tsan},chaos/sim}
 cd "$box"
 cp "$root"/.ci/{run,slow.sh} .ci
 cp "$root/tools/dev/ui.sh" tools/dev
-# FAILS, SKIPS, REPORTS and LASTS are patterns for the calls that behave in this way.
+# FAILS, SKIPS, LACKS, REPORTS and LASTS are patterns for the calls that behave in this way.
 cat >dev <<'FAKE'
 #!/bin/bash
 call="${0##*/} $*"
 echo "$call" >>build/calls
 [[ $call == *--verbose ]] && echo "seed 1"
 [[ $call == ${SKIPS:-} ]] && echo "kubernetes: skipped: it needs root"
+[[ $call == ${LACKS:-} ]] && echo "warren-chaos: smoke: without slow-disk: it needs cgroups" >&2
 [[ $call == ${REPORTS:-} ]] && echo "heap-use-after-free" >"${ASAN_OPTIONS#log_path=}.7"
 [[ $call == ${LASTS:-} ]] && sleep 1
 [[ $call != ${FAILS:-} ]]
@@ -71,7 +72,11 @@ expect "a stage ends after its failed build" "$status $passed$calls" '1 dev setu
 FAILS='dev deploy*' check deploy
 expect "a failed stage is not recorded" "$status $passed" '1 '
 SKIPS='dev deploy*' check kubernetes
-expect "a skipped stage is not recorded" "$status $passed$out" '0 ---*does not count as passed: kubernetes: skipped*'
+expect "a skipped stage is not recorded" "$status $passed$out" '1 ---*does not count as passed: kubernetes: skipped*'
+LACKS='dev chaos*' check smoke
+expect "a stage without one of its faults is not recorded" "$status $passed$out" '1 ---*FAILED: smoke has skipped tests'
+SKIPS='*rabbitmq_versions' check rabbitmq-links
+expect "a stage with only one RabbitMQ is not recorded" "$status $passed" '1 '
 REPORTS='*smoke' check asan-nodes
 expect "a sanitizer's report fails a test that has passed" "$status $passed$out" '1 ---*heap-use-after-free*'
 
