@@ -100,7 +100,9 @@ cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
       return outcome;
     }
   }
-  command = cluster::WithOwnUserMarked(std::move(command), topology()->site());
+  const std::shared_ptr<const Topology> now = topology();
+  command = cluster::WithOwnUserMark(std::move(command), now->site(),
+                                     now->FindUser(now->site().kept_user));
   return base::Await<cluster::Outcome>([&](auto done) {
     core_->catalog().Submit(0, std::move(command), done, by == nullptr ? "" : by->user());
   });

@@ -161,6 +161,20 @@ class CopyTest(unittest.TestCase):
         self.assertNotIn("keeper", [row["user"] for row in east.rows("list_users")])
         west.ctl("authenticate_user", "keeper", "new")
 
+    def test_a_shared_user_loses_its_password_at_both_sites(self):
+        sites = self.enterContext(Sites(paired=False))
+        east, west = sites.east.node, sites.west.node
+        west.ctl("add_user", "keeper", "old")
+        sites.pair("--keep-user", "keeper")
+        west.ctl("clear_password", "keeper")
+        sites.switchover()
+        west.ctl("change_password", "keeper", "leaked")
+        sites.await_copy()
+        east.ctl("authenticate_user", "keeper", "leaked")
+        west.ctl("clear_password", "keeper")
+        sites.await_copy()
+        self.assertNotEqual(east.attempt("authenticate_user", "keeper", "leaked").returncode, 0)
+
     def test_a_site_copies_the_demotion_of_the_other_sites_kept_user(self):
         sites = self.enterContext(Sites(paired=False))
         east, west = sites.east.node, sites.west.node

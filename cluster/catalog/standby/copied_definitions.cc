@@ -511,21 +511,22 @@ std::vector<Step> StepsTowards(const State& wanted, const State& own,
   return steps.empty() ? Differences(wanted, own, is_needed).Additions() : steps;
 }
 
-Command WithOwnUserMarked(Command command, const Site& site) {
-  if (site.role != SiteRole::kStandby && site.role != SiteRole::kTakingOver) return command;
-  const auto* const batch = std::get_if<Batch>(&command);
-  const auto* const put = std::get_if<PutUser>(&command);
-  if (batch == nullptr && put == nullptr) return command;
-  Steps steps = batch != nullptr ? batch->steps : Steps{*put};
-  std::string mark;
-  for (const Step& step : steps) {
-    const auto* const user = std::get_if<PutUser>(&step);
-    if (user != nullptr && user->name == site.kept_user && user->password)
-      mark = MarkOf(user->name, *user->password);
-  }
-  if (mark.empty()) return command;
-  steps.emplace_back(PutGlobalParameter{{kOwnUserParameter, mark}});
-  return Batch{.steps = std::move(steps)};
+Command WithOwnUserMark(Command command, const Site& site, const User* kept) {
+  const bool is_standby = site.role == SiteRole::kStandby || site.role == SiteRole::kTakingOver;
+  if (!is_standby && site.role != SiteRole::kActive) return command;
+  std::optional<PasswordHash> password;
+  const auto note = [&](const auto& step) {
+    const auto* const put = std::get_if<PutUser>(&step);
+    if (put != nullptr && put->name == site.kept_user && put->password) password = put->password;
+  };
+  auto* const batch = std::get_if<Batch>(&command);
+  note(command);
+  if (batch != nullptr) std::ranges::for_each(batch->steps, note);
+  if (!password || (kept != nullptr && kept->password == *password)) return command;
+  Batch marked = batch != nullptr ? std::move(*batch) : Batch{{std::get<PutUser>(command)}};
+  marked.steps.emplace_back(PutGlobalParameter{
+      {kOwnUserParameter, is_standby ? MarkOf(site.kept_user, *password) : R"("")"}});
+  return marked;
 }
 
 }  // namespace warren::cluster

@@ -70,8 +70,9 @@ bool HasUnfinishedRestore(const State& copied);
 std::vector<Step> StepsTowards(const State& wanted, const State& own,
                                absl::FunctionRef<bool(GroupId source)> is_needed);
 
-// If `command` sets the password of a standby's kept user, returns it with a step that keeps the
-// other site from copying that user after a promotion. Returns any other command unchanged.
-Command WithOwnUserMarked(Command command, const Site& site);
+// If `command` changes the password of the site's kept user, returns it with one more step. After a
+// change at the active site, the other site copies that user. After a change at a standby it does
+// not, even after a promotion. `kept` is the user's current record, or null.
+Command WithOwnUserMark(Command command, const Site& site, const User* kept);
 
 }  // namespace warren::cluster
