@@ -50,14 +50,13 @@ absl::StatusOr<std::optional<FlowReader::Read>> FlowReader::Next(Need is_needed)
 // Sets no batch at the end of the series.
 absl::Status FlowReader::ReadNextBatch(Read* read) {
   while (true) {
-    if (next_frame_ == file_.frames.size()) {
-      if (number_ == manifest_.files) return absl::OkStatus();
-      WARREN_RETURN_IF_ERROR(ReadNextFile());
-    } else if (file_.frames[next_frame_++].empty()) {
+    if (next_frame_ < file_.frames.size()) {
+      if (!file_.frames[next_frame_++].empty()) break;
       read->begins_connection = true;
-    } else {
-      break;
+      continue;
     }
+    if (number_ == manifest_.files) return absl::OkStatus();
+    WARREN_RETURN_IF_ERROR(ReadNextFile());
   }
   WARREN_ASSIGN_OR_RETURN(standby::Message message,
                           DecodeFrame(file_.frames[next_frame_ - 1].view()), path());

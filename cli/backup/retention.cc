@@ -108,6 +108,12 @@ absl::Status DeleteUnneededFolders(const std::vector<StreamFolder>& folders,
   return absl::OkStatus();
 }
 
+// The manifest of the series must be known.
+absl::Status RemoveSeries(const InventoryItem& item, Archive* archive) {
+  return item.has_folder ? archive->Delete(*KnownManifestOf(item))
+                         : archive->RemoveFromIndex(item.series);
+}
+
 }  // namespace
 
 // A series that cannot be read stays: it may have another key.
@@ -126,13 +132,9 @@ absl::StatusOr<Inventory> ApplyRetention(const Retention& retention, const Manif
     if (is_judged && series == nullptr)
       warn(absl::StrCat(item.manifest.status().message(),
                         "; the retention leaves this series to you"));
-    if (is_judged && series != nullptr && !chooser.Keeps(*series, item.has_folder)) {
-      WARREN_RETURN_IF_ERROR(item.has_folder ? archive->Delete(*series)
-                                             : archive->RemoveFromIndex(item.series));
-      continue;
-    }
-    WARREN_RETURN_IF_ERROR(RepairIndex(item, archive));
-    staying.push_back(std::move(item));
+    const bool stays = !is_judged || series == nullptr || chooser.Keeps(*series, item.has_folder);
+    WARREN_RETURN_IF_ERROR(stays ? RepairIndex(item, archive) : RemoveSeries(item, archive));
+    if (stays) staying.push_back(std::move(item));
   }
   std::ranges::reverse(staying);
   if (retention.HasRule()) WARREN_RETURN_IF_ERROR(DeleteUnneededFolders(folders, staying, archive));
