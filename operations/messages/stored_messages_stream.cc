@@ -81,9 +81,11 @@ class MessagesOfStream final : public StoredMessages {
     std::vector<broker::StreamHandle::NewEntry> entries;
     for (const SavedMessage& chunk : messages) {
       stream::EntryReader reader(chunk.content.view());
-      for (uint64_t id = chunk.sequence; const auto entry = reader.Next(); id += entry->records()) {
+      uint64_t id = chunk.sequence;
+      while (const auto entry = reader.Next()) {
         if (!stream::IsAcceptable(*entry)) return absl::DataLossError("a chunk is invalid");
         entries.push_back({.entry = *entry, .reference = producer, .id = stream::PublishingId(id)});
+        id += entry->records();
       }
     }
     return FirstRefusal(BatchPublisher(&broker_).Append(queue_, entries));

@@ -60,13 +60,14 @@ absl::Status ReturnedPublisher::Prepare() {
       continue;
     }
     stream::EntryReader reader(content.view());
-    for (uint64_t id = sequence; const std::optional<stream::Entry> entry = reader.Next();
-         id += entry->records()) {
+    uint64_t id = sequence;
+    while (const std::optional<stream::Entry> entry = reader.Next()) {
       if (!stream::IsAcceptable(*entry)) return absl::InvalidArgumentError("a chunk is invalid");
       entries_.push_back({.entry = *entry,
                           .reference = request_.producer,
                           .id = stream::PublishingId(id),
                           .chunk_filter = filter.view()});
+      id += entry->records();
     }
   }
   count_ = request_.stores_chunks ? entries_.size() : request_.messages.size();
