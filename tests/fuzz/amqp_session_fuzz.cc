@@ -34,7 +34,6 @@
 namespace warren::broker {
 namespace {
 
-using fuzz::Client;
 using fuzz::Handshake;
 using fuzz::kOutputBytesMax;
 using fuzz::Listener;
@@ -81,7 +80,7 @@ class Neighbour {
     client_.Say(1, amqp::ConfirmSelect{});
     client_.Say(1, amqp::BasicConsume{.queue = kQueue, .consumer_tag = "c"});
   }
-  Client& client() { return client_; }
+  fuzz::Client& client() { return client_; }
 
   void Greet() {
     ++greetings_;
@@ -100,7 +99,7 @@ class Neighbour {
  private:
   static constexpr std::string_view kQueue = "neighbour";
 
-  Client client_;
+  fuzz::Client client_;
   uint64_t greetings_ = 0;
   uint64_t settled_ = 0;
 };
@@ -120,7 +119,7 @@ class Session {
 
   void FillStore();
   // The client that sends; creates it if necessary. Null if there were too many.
-  Client* Speaker();
+  fuzz::Client* Speaker();
   void Say(std::string_view bytes);
   void Happen(Event event);
   void PassTime();
@@ -129,7 +128,7 @@ class Session {
   void ForEachConnection(Visit visit);
   bool Turn();
   void Settle();  // Runs until there is nothing left to do.
-  void CloseConnection(Client& client);
+  void CloseConnection(fuzz::Client& client);
   void CheckConfirms();
   void CheckNothingLeft();
 
@@ -138,7 +137,7 @@ class Session {
   bool is_slow_;
   InMemoryBroker broker_;
   std::optional<Neighbour> neighbour_;
-  std::array<std::unique_ptr<Client>, 2> clients_;
+  std::array<std::unique_ptr<fuzz::Client>, 2> clients_;
   size_t speaker_ = 0;
   int clients_begun_ = 0;
   bool is_alarmed_ = false;
@@ -180,11 +179,11 @@ void Session::FillStore() {
   broker_.Run();
 }
 
-Client* Session::Speaker() {
-  std::unique_ptr<Client>& client = clients_[speaker_];
+fuzz::Client* Session::Speaker() {
+  std::unique_ptr<fuzz::Client>& client = clients_[speaker_];
   if (client != nullptr || clients_begun_ == kClientsMax) return client.get();
   ++clients_begun_;
-  client = std::make_unique<Client>(&broker_, SIZE_MAX);
+  client = std::make_unique<fuzz::Client>(&broker_, SIZE_MAX);
   if (kind_.is_opened) {
     client->Say(Handshake("guest"));
     Settle();
@@ -195,7 +194,7 @@ Client* Session::Speaker() {
 }
 
 void Session::Say(std::string_view bytes) {
-  Client* const client = bytes.empty() ? nullptr : Speaker();
+  fuzz::Client* const client = bytes.empty() ? nullptr : Speaker();
   if (client == nullptr) return;
   client->Say(bytes);
   if (neighbour_) neighbour_->Greet();
@@ -221,7 +220,7 @@ void Session::Play(std::string_view input) {
 }
 
 void Session::Happen(Event event) {
-  Client* const client = clients_[speaker_].get();
+  fuzz::Client* const client = clients_[speaker_].get();
   switch (event) {
     case Event::kOtherClient:
       speaker_ = 1 - speaker_;
@@ -317,7 +316,7 @@ void Session::End() {
 }
 
 // After any input, an idle connection must accept data and close on request.
-void Session::CloseConnection(Client& client) {
+void Session::CloseConnection(fuzz::Client& client) {
   if (client.connection() == nullptr) return;
   WARREN_CHECK(client.connection()->WantsToRead());
   if (client.IsUnderstood()) {
