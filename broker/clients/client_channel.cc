@@ -176,6 +176,8 @@ void ClientChannel::ConsumeReplies(const Consumer::Options& options, ResultFn<Ch
 
 void ClientChannel::OnStarted(const Consumer& consumer) {
   ++counters_.consumers_begun;
+  // A pause is measured from the previous call, and the shard may not have had a tick yet.
+  if (consumer.MayDeleteQueue() && platform_.has_paused != nullptr) platform_.has_paused();
   platform_.registry->OnConsumerStarted(client_, number_, consumer);
   std::exchange(consumer_changed_, nullptr)(Changed());
   access_.OnOpened();

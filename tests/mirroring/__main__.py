@@ -271,6 +271,7 @@ class FailureTest(unittest.TestCase):
         self.assertEqual(clients["channel"].next().name, "channel.close-ok")
         self.assertEqual(clients["consumer"].next().name, "basic.cancel-ok")
         clients["consumer"].ask("channel.close", {"reply-code": 200})
+        time.sleep(0.3)  # Otherwise the new consumers could arrive before a wrong deletion.
         for name in clients:
             self.assertEqual(subscribe(a, name).next().body, b"held")
 
