@@ -164,6 +164,7 @@ class PairTest(ShovelTest):
         later = numbers(70_000)  # More than the destination remembers.
         self.start()
         self.near.ctl("pause_shovel", "s")
+        self.await_status(state="paused")
         self.publish(self.near, "in", [b"backlog", *later])
         restore = self.take_snapshot()
         self.near.ctl("resume_shovel", "s")
