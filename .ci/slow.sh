@@ -158,7 +158,7 @@ prepare() {
 
 prepare_nodes() { prepare ./dev build release warrend warrenctl; }
 
-# The tests that need the other version would only skip themselves.
+# Requires RabbitMQ 3 and 4. Without one of them, its tests would be skipped unnoticed.
 prepare_rabbitmq() {
   prepare ./dev setup rabbitmq && prepare noting_skips python3 -m tests.harness.rabbitmq_versions
 }
