@@ -181,6 +181,7 @@ void LinkSet::StartMissing() {
     auto legacy = legacies_.extract(spec.id);
     LinkMemory memory = legacy ? std::move(legacy.mapped().memory) : LinkMemory();
     memory.stream_position = positions_.Load(spec);
+    positions_.Note(spec, {}, StoredPositions::Moment::kStarted);
     runners_[spec.id] = Start(&platform_, spec, std::move(memory));
   }
 }

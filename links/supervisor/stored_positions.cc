@@ -361,13 +361,15 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
 
 void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& state,
                            Moment moment) {
-  if (state.stream == 0 || !births_) return;
+  if (!births_ || (state.stream == 0 && moment == Moment::kRunning)) return;
   const std::string name = NameOf(spec);
   if (moment == Moment::kStopped && !running_.contains(name)) return;
   const uint64_t link_id = running_.try_emplace(name, link_id_).first->second;
   if (moment == Moment::kStopped) running_.erase(name);
   const auto link = births_->find(WithoutNode(name));
-  if (link == births_->end() || link->second > spec.birth) return;
+  if (state.stream == 0 || moment == Moment::kStarted || link == births_->end() ||
+      link->second > spec.birth)
+    return;
   const Record* const latest = FindLatest(name);
   const uint64_t family = broker::StableHash(spec.family);
   if (latest == nullptr || latest->state != state || latest->epoch != epoch_ ||
@@ -395,7 +397,7 @@ void StoredPositions::OnLeaseLost() {
 }
 
 bool StoredPositions::LacksStart(const LinkSpec& spec, const StreamPosition::State& state) const {
-  if (!state.since) return false;
+  if (!state.since && !state.read_until) return false;
   const auto found = written_.find(NameOf(spec));
   return found == written_.end() || found->second.state.stream != state.stream;
 }

@@ -43,13 +43,14 @@ class StoredPositions {
   void OnCatalog(const Catalog& catalog, const std::vector<LinkSpec>& specs);
   // Returns the position for a link that starts on this node.
   StreamPosition Load(const LinkSpec& spec) const;
-  enum class Moment : uint8_t { kRunning, kStopped };
+  enum class Moment : uint8_t { kStarted, kRunning, kStopped };
   void Note(const LinkSpec& spec, const StreamPosition::State& state, Moment moment);
   // Another node may run the links now, so the positions on this one may be obsolete.
   void OnLeaseLost();
   // Returns whether the link must start again, because a restore has added an earlier position.
   bool IsSuperseded(const LinkSpec& spec, const StreamPosition::State& state) const;
-  // Returns whether the link would skip messages if this node failed now.
+  // Returns whether the link could skip messages if this node failed now, or if it were
+  // later restored to this moment.
   bool LacksStart(const LinkSpec& spec, const StreamPosition::State& state) const;
 
   bool IsIdle() const { return unwritten_.empty() && deleted_.empty(); }

@@ -71,6 +71,15 @@ TEST_F(StoredPositionsTest, TheStartAndTheStopAreWrittenAtOnceAndProgressLater) 
   EXPECT_TRUE(a_.IsIdle());
 }
 
+TEST_F(StoredPositionsTest, ALinkThatStopsRightAfterItsStartHasAPosition) {
+  const StreamPosition::State state{.stream = spec_.stream, .read_until = 1000};
+  a_.Note(spec_, {}, Moment::kStarted);
+  EXPECT_TRUE(a_.LacksStart(spec_, state));
+  a_.Note(spec_, state, Moment::kStopped);
+  EXPECT_EQ(Write(a_), 1U);
+  EXPECT_EQ(b_.Load(spec_).state(), state);
+}
+
 TEST_F(StoredPositionsTest, ARestoredPositionSupersedesOnlyALaterStartInAnotherCluster) {
   a_.Note(spec_, At(3), Moment::kRunning);
   Write(a_);
