@@ -189,6 +189,20 @@ class CopyTest(unittest.TestCase):
             self.assertIn({"user": "zoe", "tags": []}, east.rows("list_users"))
         east.ctl("authenticate_user", "zoe", "password-of-east1")
 
+    def test_a_tag_that_a_user_gets_on_the_standby_stays_there(self):
+        sites = self.enterContext(Sites(paired=False))
+        east, west = sites.east.node, sites.west.node
+        east.ctl("add_user", "zoe", "secret")
+        users = east.folder / "users.json"
+        east.ctl("export_definitions", users)
+        west.ctl("import_definitions", users)  # The same hash.
+        sites.pair("--keep-user", "zoe")
+        sites.await_copy()
+        west.ctl("set_user_tags", "zoe", "administrator")
+        sites.switchover()
+        sites.await_copy()
+        self.assertIn({"user": "zoe", "tags": []}, east.rows("list_users"))
+
     def test_a_policy_excludes_the_messages_of_a_queue(self):
         sites = self.enterContext(Sites())
         for queue in ("never", "later"):

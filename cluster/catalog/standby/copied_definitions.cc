@@ -514,15 +514,19 @@ std::vector<Step> StepsTowards(const State& wanted, const State& own,
 Command WithOwnUserMark(Command command, const Site& site, const User* kept) {
   const bool is_standby = site.role == SiteRole::kStandby || site.role == SiteRole::kTakingOver;
   if (!is_standby && site.role != SiteRole::kActive) return command;
-  std::optional<PasswordHash> password;
+  std::optional<PasswordHash> password;  // Set if the record changes.
   const auto note = [&](const auto& step) {
     const auto* const put = std::get_if<PutUser>(&step);
-    if (put != nullptr && put->name == site.kept_user && put->password) password = put->password;
+    if (put == nullptr || put->name != site.kept_user) return;
+    if (put->password && (kept == nullptr || kept->password != *put->password))
+      password = put->password;
+    if (is_standby && !password && kept != nullptr && put->tags && *put->tags != kept->tags)
+      password = kept->password;
   };
   auto* const batch = std::get_if<Batch>(&command);
   note(command);
   if (batch != nullptr) std::ranges::for_each(batch->steps, note);
-  if (!password || (kept != nullptr && kept->password == *password)) return command;
+  if (!password) return command;
   Batch marked = batch != nullptr ? std::move(*batch) : Batch{{std::get<PutUser>(command)}};
   marked.steps.emplace_back(PutGlobalParameter{
       {kOwnUserParameter, is_standby ? MarkOf(site.kept_user, *password) : R"("")"}});

@@ -72,7 +72,8 @@ std::vector<Step> StepsTowards(const State& wanted, const State& own,
 
 // If `command` changes the password of the site's kept user, returns it with one more step. After a
 // change at the active site, the other site copies that user. After a change at a standby it does
-// not, even after a promotion. `kept` is the user's current record, or null.
+// not, even after a promotion; there, a change of the tags counts too. `kept` is the user's current
+// record, or null.
 Command WithOwnUserMark(Command command, const Site& site, const User* kept);
 
 }  // namespace warren::cluster
