@@ -305,6 +305,12 @@ void SourceConsumer::Consume() {
     consumer.consumer_tag = consumer.consumer_tag.substr(0, 200) + "-next";
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
+  // A link without an offset does not know yet whether it reads a stream.
+  if (const auto latest = run_->memory().stream_position.FindLatestStart();
+      KeepsStreamPositions()) {
+    if (latest.offset) consumer.arguments.Set(broker::kLinkLatestArgument, *latest.offset);
+    if (latest.time) consumer.arguments.Set(broker::kLinkLatestTimeArgument, *latest.time);
+  }
   if (options_.reads_by_offset) AddPosition(&consumer.arguments);
   if (stream_.offsets == Stream::Offsets::kAccepted)
     consumer.arguments.Set(kStreamOffset, stream_.after_probe);
@@ -487,10 +493,6 @@ void SourceConsumer::AddPosition(amqp::Table* arguments) {
   if (const auto start = position.FindStartAtWarren(); start && KeepsStreamPositions()) {
     arguments->Set(broker::kLinkStartArgument, *start);
     if (position.state().is_rewound) arguments->Set(broker::kLinkRewindArgument, true);
-  }
-  if (const auto latest = position.FindLatestStart(); KeepsStreamPositions()) {
-    if (latest.offset) arguments->Set(broker::kLinkLatestArgument, *latest.offset);
-    if (latest.time) arguments->Set(broker::kLinkLatestTimeArgument, *latest.time);
   }
   // If that is another stream and a shorter one, the broker would deliver nothing.
   if (position.state().is_elsewhere && !KeepsStreamPositions()) position.ForgetOffsets();

@@ -7,7 +7,6 @@
 #include "base/crc32c.h"
 #include "base/text/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
-#include "cluster/parameters/link_position.h"
 #include "formats/stream/offset_spec.h"
 
 namespace warren::links {
@@ -17,6 +16,10 @@ constexpr int64_t kClockDifferenceMaxSeconds = 5;
 
 amqp::Value StartOf(const amqp::Value* offset) {
   return offset == nullptr ? amqp::Value("next") : *offset;
+}
+
+bool DependsOnTime(const amqp::Value& start) {
+  return start.AsString() != nullptr && start != amqp::Value("first");
 }
 
 int64_t NextOffset(const StreamPosition::Message& known) {
@@ -47,17 +50,29 @@ StreamPosition::State StreamPosition::state() const {
   return state;
 }
 
+bool StreamPosition::empty() const {
+  return state_ == State{.stream = state_.stream,
+                         .depends_on_time = state_.depends_on_time,
+                         .losses = state_.losses};
+}
+
 void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
   const amqp::Value start = StartOf(offset);
   const uint64_t hash = HashOf(stream, offset);
-  const bool is_restored = state_.stream == cluster::kUnreadStream;
   *this = StreamPosition(hash == state_.stream ? state()
                                                : State{.stream = hash,
                                                        .period = state_.period,
-                                                       .shares_identity = state_.shares_identity});
+                                                       .shares_identity = state_.shares_identity,
+                                                       .losses = state_.losses});
   start_ = start;
-  state_.depends_on_time = start.AsString() != nullptr && start != amqp::Value("first");
-  if (is_restored && !state_.depends_on_time) OnRewound();
+  state_.depends_on_time = DependsOnTime(start);
+}
+
+// Returns where the definition's offset would begin at `now`, in seconds since 1970.
+int64_t StreamPosition::FindTimeOfStart(absl::Time now) const {
+  const auto spec = stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)});
+  const auto* const age = spec ? std::get_if<stream::Timestamp>(&*spec) : nullptr;
+  return absl::ToUnixSeconds(age == nullptr ? now : absl::FromUnixMillis(age->ms));
 }
 
 std::optional<amqp::Value> StreamPosition::FindStartInNewStream() const {
@@ -70,15 +85,14 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
   if (state_.known)
     return amqp::Value(has_delivery_ ? NextOffset(*state_.known) : state_.known->offset);
   if (std::optional<amqp::Value> start = FindStartInNewStream()) return start;
-  const auto spec = stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)});
-  if (!spec || !state_.depends_on_time) return std::nullopt;
-  const auto* const age = std::get_if<stream::Timestamp>(&*spec);
-  state_.since = absl::ToUnixSeconds(age == nullptr ? now : absl::FromUnixMillis(age->ms));
+  if (state_.depends_on_time && stream::OffsetSpecOf(&start_, {absl::ToUnixMillis(now)}))
+    state_.since = FindTimeOfStart(now);
   return std::nullopt;
 }
 
 // Unless a delivery follows at once, the link is at the end of the stream.
 void StreamPosition::OnConsuming(absl::Time now) {
+  state_.losses.since.reset();
   if (!state_.read_until && !state_.known)
     state_.read_until = absl::ToUnixSeconds(now) - kClockDifferenceMaxSeconds;
 }
@@ -121,6 +135,13 @@ std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
 
 StreamPosition::LatestStart StreamPosition::FindLatestStart() const {
   LatestStart latest;
+  // Any position of the source may be from a first consumer in the lost time.
+  if (const auto lost = state_.losses.since; lost && !state_.known && !state_.read_until) {
+    if (!DependsOnTime(start_)) return {.offset = start_};
+    const int64_t first = FindTimeOfStart(absl::FromUnixSeconds(*lost));
+    return {.time = TimeValue(std::min(first, state_.since.value_or(first)) -
+                              kClockDifferenceMaxSeconds)};
+  }
   if (!state_.may_be_restored && !state_.shares_identity) return latest;
   if (state_.read_until) latest.time = TimeValue(*state_.read_until);
   if (const auto next = state_.known ? NextOffset(*state_.known) : state_.forgotten) {

@@ -1,6 +1,7 @@
 // StreamPosition: where a link continues in a stream whose broker has no position for it.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -29,6 +30,14 @@ class StreamPosition {
   // `stream` is a name, or an address of AMQP 1.0. `offset` may be null.
   static uint64_t HashOf(std::string_view stream, const amqp::Value* offset);
 
+  // After a failover or a restore, the source may have a position of which the link knows nothing.
+  struct Losses {
+    std::array<uint64_t, 2> seen{};  // Hashes of the cluster's and the vhost's RecordOfLoss().
+    // The start of the earliest loss since the link's last consumer. In seconds since 1970.
+    std::optional<int64_t> since{};
+    friend bool operator==(const Losses&, const Losses&) = default;
+  };
+
   // The part that outlasts an attempt.
   struct State {
     uint64_t stream = 0;           // HashOf() its name and the definition's x-stream-offset.
@@ -50,12 +59,13 @@ class StreamPosition {
     bool may_be_restored = false;        // See OnRestart(). Until the next delivery.
     // A failover has not changed `period`. So the source's position can always be too late.
     bool shares_identity = false;
+    Losses losses{};
     friend bool operator==(const State&, const State&) = default;
   };
   StreamPosition() = default;
   explicit StreamPosition(const State& state) : state_(state) {}
   State state() const;
-  bool empty() const { return state_ == State{state_.stream, state_.depends_on_time}; }
+  bool empty() const;
 
   // Call for each attempt, with the x-stream-offset of the link's definition, if it has one. With
   // another stream or offset, the link has no position.
@@ -90,8 +100,8 @@ class StreamPosition {
   // The node has started since this position was stored. It cannot tell whether the whole cluster
   // was started from snapshots of its volumes, and so lacks messages that the link has moved.
   void OnRestart() { state_.may_be_restored = true; }
-  // The latest start that skips nothing after such a restore. The time matters if the stream has
-  // been replaced since.
+  // The latest start that skips nothing after such a restore, or after a loss. The time matters if
+  // the stream has been replaced since.
   struct LatestStart {
     std::optional<amqp::Value> offset{};
     std::optional<amqp::Value> time{};
@@ -103,9 +113,10 @@ class StreamPosition {
 
  private:
   std::optional<amqp::Value> FindStartInNewStream() const;
+  int64_t FindTimeOfStart(absl::Time now) const;
 
   State state_;  // Its `known` is the latest message, and counts as settled.
-  amqp::Value start_;
+  amqp::Value start_{"next"};
   bool has_delivery_ = false;
   std::map<uint64_t, Message> unsettled_;  // By delivery tag.
 };

@@ -429,6 +429,7 @@ absl::Status Restore::End(RestoreStep::End end) {
 // same one, an operator may have removed them on purpose.
 DefinitionChoice Restore::ChoiceOfJobs() const {
   DefinitionChoice choice{.vhost = options_.vhost, .is_of_queues_only = IsOfQueuesOnly()};
+  choice.time = queue::Time(manifest_.Shown(replay_->sent_at()).value());
   for (const ReplayedQueue& queue : replay_->queues()) {
     if (scope_.replaces_cluster()) choice.bound.emplace(queue.record->vhost, queue.record->name);
   }

@@ -98,25 +98,6 @@ void RewindLinkPosition(const cluster::State& backup, cluster::Step& step, clust
   if (!backup.global_parameters().contains(name)) copies->steps.emplace_back(std::move(copy));
 }
 
-// A shovel that had no position yet may have read its stream after the backup.
-void RewindUnreadStream(const cluster::State& backup, const cluster::Step& step,
-                        cluster::Batch* positions) {
-  const auto* const put = std::get_if<cluster::PutParameter>(&step);
-  if (put == nullptr || put->parameter.component != cluster::kShovelComponent ||
-      !absl::StrContains(put->parameter.value_json, "x-stream-offset"))
-    return;
-  const cluster::Parameter& shovel = put->parameter;
-  const std::string name =
-      cluster::PrefixOfLinkPosition(shovel.component, shovel.vhost, shovel.name, 0) + "0";
-  if (backup.global_parameters().contains(name)) return;
-  const boost::json::object record{{"life", NewLife()},
-                                   {"stream", cluster::kUnreadStream},
-                                   {"vhost", cluster::Fingerprint(shovel.vhost)},
-                                   {"servers", boost::json::array()}};
-  positions->steps.emplace_back(
-      cluster::PutGlobalParameter{{name, boost::json::serialize(record)}});
-}
-
 }  // namespace
 
 absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
@@ -143,6 +124,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     const auto* const global = std::get_if<cluster::PutGlobalParameter>(&step);
     if (global != nullptr && global->parameter.name == cluster::kLinkIdParameter) is_wanted = true;
     if (global != nullptr && !is_wanted) is_wanted = IsPositionIn(*choice.vhost, global->parameter);
+    if (global != nullptr && cluster::IsLoss(global->parameter.name)) is_wanted = false;
     if (choice.is_of_queues_only) {
       const bool is_of_vhost = std::holds_alternative<cluster::PutVhost>(step) ||
                                std::holds_alternative<cluster::SetVhostLimits>(step);
@@ -156,8 +138,12 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     WARREN_RETURN_IF_ERROR(PauseLink(step));
     MarkMovedCountsIncomplete(step);
     RewindLinkPosition(backup, step, &batch);
-    RewindUnreadStream(backup, step, &batch);
     batch.steps.push_back(std::move(step));
+  }
+  if (choice.time && !choice.is_of_queues_only) {
+    const queue::Time now(static_cast<uint64_t>(NewLife()));
+    batch.steps.emplace(batch.steps.begin(),
+                        cluster::RecordOfLoss(choice.vhost, *choice.time, now));
   }
   for (const std::string& name : vhosts) {  // It may have been deleted after the cut.
     if (backup.FindVhost(name) == nullptr)

@@ -16,7 +16,8 @@ namespace warren::backup {
 
 struct DefinitionChoice {
   std::optional<std::string> vhost{};
-  bool is_of_queues_only = false;  // Then only the vhosts and exchanges that the queues need.
+  bool is_of_queues_only = false;     // Then only the vhosts and exchanges that the queues need.
+  std::optional<queue::Time> time{};  // To which the restore returns.
   std::vector<cluster::DeclareQueue> queues{};
   // The vhosts and names of the queues that get their bindings.
   std::set<std::pair<std::string, std::string>> bound{};

@@ -1,26 +1,33 @@
-// The parts of docs/formats/link_position.md that both links and a restore need.
+// The parts of docs/formats/link_position.md that links share with a promotion and a restore.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/str_cat.h"
 
 #include "cluster/access/fingerprint.h"
+#include "cluster/catalog/records/command.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "queue/types.h"
 
 namespace warren::cluster {
 
-// The `stream` of a link that was restored to a time before it had a position. The hashes of real
-// streams are odd.
-inline constexpr uint64_t kUnreadStream = 2;
+// Without a vhost, the loss concerns all of them.
+inline std::string NameOfLoss(const std::optional<std::string>& vhost = std::nullopt) {
+  std::string name = absl::StrCat(kLinkPositionParameterPrefix, "loss");
+  if (vhost) absl::StrAppend(&name, "_", absl::Hex(Fingerprint(*vhost), absl::kZeroPad16));
+  return name;
+}
+inline bool IsLoss(std::string_view name) { return name.starts_with(NameOfLoss()); }
 
-// Returns the name of a link's position, without the number of a node at its end.
-inline std::string PrefixOfLinkPosition(const std::string& component, const std::string& vhost,
-                                        const std::string& name, uint32_t worker) {
-  // No user can choose a name that has the position of another vhost's link.
-  const uint64_t hash = Fingerprint(vhost, absl::StrCat(component, " ", worker, " ", name));
-  return absl::StrCat(kLinkPositionParameterPrefix, absl::Hex(hash, absl::kZeroPad16), "_");
+// Tells links that the cluster may lack what they have moved after `since`.
+inline PutGlobalParameter RecordOfLoss(const std::optional<std::string>& vhost, queue::Time since,
+                                       queue::Time now) {
+  return {{NameOfLoss(vhost), absl::StrCat(R"({"since":)", since.value() / 1'000'000,
+                                           R"(,"recorded":)", now.value(), "}")}};
 }
 
 }  // namespace warren::cluster

@@ -1,6 +1,7 @@
 #include "links/supervisor/stored_positions.h"
 
 #include <algorithm>
+#include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -22,9 +23,17 @@ namespace {
 
 constexpr absl::Duration kWriteInterval = absl::Seconds(5);
 constexpr uint64_t kAfterSwitchover = uint64_t{1} << 63;  // In Catalog::history.
+constexpr char kDeletedMark[] = "deleted";  // Instead of the node, in the note of a deleted link.
+// Without its note, a link that is defined again only repeats messages.
+constexpr int64_t kDeletedNotesMax = 1000;
 
+// The number of a node follows.
 std::string PrefixOfPosition(const LinkId& id) {
-  return cluster::PrefixOfLinkPosition(id.component, id.vhost, id.name, id.worker);
+  // No user can choose a name that has the position of another vhost's link.
+  const uint64_t hash =
+      cluster::Fingerprint(id.vhost, absl::StrCat(id.component, " ", id.worker, " ", id.name));
+  return absl::StrCat(cluster::kLinkPositionParameterPrefix, absl::Hex(hash, absl::kZeroPad16),
+                      "_");
 }
 
 std::string WithoutNode(const std::string& name) { return name.substr(0, name.rfind('_') + 1); }
@@ -126,6 +135,9 @@ std::string StoredPositions::Encode(const Record& record) {
   if (state.forgotten) fields["forgotten"] = *state.forgotten;
   if (state.may_be_restored) fields["may_be_restored"] = true;
   if (state.shares_identity) fields["shares_identity"] = true;
+  if (state.losses.seen[0] != 0) fields["loss"] = state.losses.seen[0];
+  if (state.losses.seen[1] != 0) fields["loss_of_vhost"] = state.losses.seen[1];
+  if (state.losses.since) fields["lost_since"] = *state.losses.since;
   if (state.period != 0) fields["period"] = state.period;
   if (state.may_be_new) fields["may_be_new"] = true;
   if (state.is_rewound) fields["is_rewound"] = true;
@@ -169,7 +181,8 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                           .read_until = number("read_until"),
                           .forgotten = number("forgotten"),
                           .may_be_restored = fields.contains("may_be_restored"),
-                          .shares_identity = fields.contains("shares_identity")}};
+                          .shares_identity = fields.contains("shares_identity"),
+                          .losses = {{hash("loss"), hash("loss_of_vhost")}, number("lost_since")}}};
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
@@ -229,15 +242,12 @@ void StoredPositions::DeleteRestored(const std::string& name, const StreamPositi
 void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSpec>& specs) {
   std::map<std::string, uint64_t> births;
   for (const LinkSpec& spec : specs) births[PrefixOfPosition(spec.id)] = spec.birth;
-  const auto note_deletions = [&](const std::map<std::string, Record>& records) {
-    for (const auto& [name, record] : records) {
-      if (!IsDeleted(name, births)) continue;
-      deleted_[name] = record.life;
-      is_urgent_ = true;
-    }
-  };
-  note_deletions(written_);
-  note_deletions(unwritten_);
+  losses_.clear();
+  for (auto each = catalog.parameters.lower_bound(cluster::NameOfLoss());
+       each != catalog.parameters.end() && cluster::IsLoss(each->first); ++each)
+    losses_.insert(*each);
+  NoteDeletions(written_, births);
+  NoteDeletions(unwritten_, births);
   history_ = catalog.history;
   link_id_ = catalog.link_id;
   epoch_ = catalog.epoch;
@@ -250,7 +260,7 @@ void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSp
                                             old->second.revision == record->revision);
     written_.emplace(name, *std::move(record));
   }
-  if (!births_) note_deletions(written_);
+  if (!births_) NoteDeletions(written_, births);
   // A static shovel may be on its way to another node, and must not begin at the end there.
   for (const auto& [name, record] : written_) {
     if (births_ || name.ends_with("_0") || !record.state.depends_on_time || !HasEnded(name, record))
@@ -278,6 +288,47 @@ bool StoredPositions::IsDeleted(const std::string& name,
   if (!births_) return link == births.end();
   const auto before = births_->find(WithoutNode(name));
   return before != births_->end() && (link == births.end() || link->second > before->second);
+}
+
+void StoredPositions::NoteDeletions(const std::map<std::string, Record>& records,
+                                    const std::map<std::string, uint64_t>& births) {
+  const auto is_note = [](const auto& each) { return each.first.ends_with(kDeletedMark); };
+  int64_t notes =
+      std::ranges::count_if(written_, is_note) + std::ranges::count_if(unwritten_, is_note);
+  for (const auto& [name, record] : records) {
+    if (!IsDeleted(name, births)) continue;
+    deleted_[name] = record.life;
+    is_urgent_ = true;
+    const std::string note = WithoutNode(name) + kDeletedMark;
+    if (losses_.empty() || name.starts_with(PrefixOfRestored(name)) ||
+        (FindLatest(note) == nullptr && ++notes > kDeletedNotesMax))
+      continue;
+    // Until it has had a consumer, the source has no position for the link's new period.
+    const StreamPosition::State& last = record.state;
+    unwritten_[note] = {.revision = NextRevision(note),
+                        .vhost = record.vhost,
+                        .state = {.stream = last.stream,
+                                  .period = last.losses.since ? 0 : last.period,
+                                  .losses = last.losses}};
+  }
+}
+
+StreamPosition::Losses StoredPositions::AddLosses(const LinkSpec& spec,
+                                                  StreamPosition::Losses losses) const {
+  if (losses_.empty() || spec.stream == 0) return losses;
+  const std::array names = {cluster::NameOfLoss(), cluster::NameOfLoss(VhostOfLink(spec))};
+  for (size_t i = 0; i < names.size(); ++i) {
+    const auto found = losses_.find(names[i]);
+    if (found == losses_.end()) continue;
+    const uint64_t hash = broker::StableHash(found->second);
+    if (std::exchange(losses.seen[i], hash) == hash) continue;
+    const boost::json::value loss = cluster::ParseStoredJson(found->second);
+    const auto* const since = loss.is_object() ? loss.get_object().if_contains("since") : nullptr;
+    const auto seconds =
+        static_cast<int64_t>(std::min<uint64_t>(UnsignedOf(since).value_or(0), UINT32_MAX));
+    losses.since = std::min(seconds, losses.since.value_or(seconds));
+  }
+  return losses;
 }
 
 bool StoredPositions::HasEnded(const std::string& name, const Record& record) const {
@@ -327,16 +378,22 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   const std::string name = NameOf(spec);
   const Record* record = FindLatest(name);
   if (spec.is_node_local) record = FindInherited(spec, record);
-  if (record == nullptr) return {};
+  if (record == nullptr) {
+    const Record* const note = FindLatest(WithoutNode(name) + kDeletedMark);
+    const StreamPosition::State last = note == nullptr ? StreamPosition::State() : note->state;
+    return StreamPosition({.period = last.period, .losses = AddLosses(spec, last.losses)});
+  }
   if (const Record* const restored = FindSuperseding(name, record->state)) record = restored;
   // A switchover loses nothing, but an earlier promotion may have. A site that is promoted again
   // after a false alarm keeps its history.
   const bool is_switched = (history_ & kAfterSwitchover) != 0 && record->history != history_ &&
                            record->epoch + 1 == epoch_;
   StreamPosition::State state = record->state;
+  state.losses = AddLosses(spec, state.losses);
   const bool has_failed_over = record->epoch != 0 && record->epoch < epoch_ && !is_switched;
   // Only the source knows its position. With another identity, the link would begin at the end.
-  const bool lacks_start = state.depends_on_time && !state.since && !state.known;
+  const bool lacks_start =
+      state.stream != spec.stream || (state.depends_on_time && !state.since && !state.known);
   if (has_failed_over && !lacks_start) state.period = epoch_;
   if (has_failed_over) state.shares_identity = lacks_start;
   StreamPosition position(state);

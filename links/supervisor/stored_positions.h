@@ -25,6 +25,10 @@ namespace warren::links {
 // A link may have begun at the end of its stream before a restore adds its earlier position. That
 // has a name of its own, so the link cannot overwrite it. The link continues there, and deletes it.
 //
+// After a failover or a restore, a link without a record may have run in the lost time. So from
+// then on, a deleted link leaves a note that it has not; if it is defined again, it trusts its
+// source.
+//
 // Threads: the links' thread.
 class StoredPositions {
  public:
@@ -77,6 +81,9 @@ class StoredPositions {
 
   std::string NameOf(const LinkSpec& spec) const;
   bool IsDeleted(const std::string& name, const std::map<std::string, uint64_t>& births) const;
+  void NoteDeletions(const std::map<std::string, Record>& records,
+                     const std::map<std::string, uint64_t>& births);
+  StreamPosition::Losses AddLosses(const LinkSpec& spec, StreamPosition::Losses losses) const;
   bool HasEnded(const std::string& name, const Record& record) const;
   const Record* FindLatest(const std::string& name) const;
   uint64_t NextRevision(const std::string& name) const;
@@ -90,6 +97,7 @@ class StoredPositions {
   uint64_t history_ = 0;
   uint64_t link_id_ = 0;
   uint64_t epoch_ = 0;
+  std::map<std::string, std::string> losses_;  // JSON by name.
   std::map<std::string, Record> written_;
   std::map<std::string, Record> unwritten_;
   // Record::life by name. A node that learns of a deletion late must not end the next life.

@@ -15,6 +15,7 @@
 #include "broker/settings/cluster_name.h"
 #include "cluster/catalog/records/federation_name.h"
 #include "cluster/catalog/records/limits.h"
+#include "cluster/parameters/link_position.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
 
@@ -391,6 +392,18 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
   return advice;
 }
 
+// Removes the record of the loss from `wanted`. Unlike other steps, it replaces an earlier record.
+std::optional<cluster::Step> TakeLoss(std::vector<cluster::Step>* wanted) {
+  const auto found = std::ranges::find_if(*wanted, [](const cluster::Step& step) {
+    const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
+    return put != nullptr && cluster::IsLoss(put->parameter.name);
+  });
+  if (found == wanted->end()) return std::nullopt;
+  cluster::Step loss = std::move(*found);
+  wanted->erase(found);
+  return loss;
+}
+
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
 // clients, all routes are incomplete.
 RestoreAdditions AnnounceRoutes(const cluster::State& state,
@@ -435,6 +448,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
   const std::vector<std::string> advice = AdviseOnLinks(state, &wanted);
+  const std::optional<cluster::Step> loss = TakeLoss(&wanted);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);
@@ -473,6 +487,12 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
       additions.deferred.emplace(add->binding.vhost, add->binding.source);
     }
   }
+  // A repeated restore may add the positions that links have used up, but it loses nothing.
+  const auto is_global = [](const cluster::Step& step) {
+    return std::holds_alternative<cluster::PutGlobalParameter>(step);
+  };
+  if (loss && !std::ranges::all_of(additions.steps, is_global))
+    additions.steps.insert(additions.steps.begin(), *loss);
   for (const auto& [vhost, name] : graph.WithConnected(additions.deferred))
     additions.routes.insert({vhost, AwaitedKind::kExchange, name});
   return additions;

@@ -128,7 +128,7 @@ class SuccessorTest(ShovelTest):
             self.assertEqual(self.bodies(far, "out"), [])
 
         def positions():
-            return [row["name"] for row in self.home.rows("list_global_parameters") if "link_position" in row["name"]]
+            return [row["name"] for row in self.home.rows("list_global_parameters") if re.search("link_position_(?!loss)", row["name"])]
 
         run_in("old")
         backup = self.home.folder / "backup"
@@ -322,6 +322,104 @@ class DefinedAgainTest(ShovelTest):
         self.await_status(state="running")
         self.publish(far, "in", [LAST])
         self.assertEqual(self.bodies(far, "out"), [b"backlog"])
+
+
+class FirstConsumerTest(ShovelTest):
+    """The cluster loses the time in which its shovels have begun to read with their offsets."""
+
+    AMQP10 = {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}
+    OFFSETS = {"first": "first", "number": 0, "next": "next", "age": "1h", "none": None, "amqp10": "next", "edited": "next",
+               "edited-first": "first"}
+
+    def define(self, name, offset, **keys):
+        keys |= self.AMQP10 if name == "amqp10" else {}
+        self.shovel(self.far.uri, "amqp://", name, dest_queue=name,
+                    src_consumer_args=None if offset is None else {"x-stream-offset": offset}, **keys)
+
+    def await_positions(self, offset, count):
+        def listed():
+            return self.far.ctl("list_stream_tracking", "in")
+        await_that(lambda: len(re.findall(rf"warren-link-\w+\s+{offset}\b", listed())) >= count, listed)
+
+    def begin(self, home):
+        """The stream has one message. Two shovels have read it with another offset."""
+        self.home, self.far = home, one_node(self.enterContext, "far")
+        self.queue(self.far.default_client, "in", queue_type="stream")
+        self.publish(self.far, "in", [LAST])
+        for name, offset in self.OFFSETS.items():
+            self.queue(home.client(), name)
+            if name.startswith("edited"):
+                self.define(name, "last")
+                self.assertEqual(self.bodies(home, name), [])
+            self.define(name, offset, paused=True)
+            self.await_status(name, state="paused")
+        await_that(lambda: home.ctl("list_global_parameters").count("read_until") == 2, "the positions are stored")
+
+    def start(self, names):
+        for name in names:
+            self.define(name, self.OFFSETS.get(name, "next"))
+        for name in names:
+            self.await_status(name, state="running")
+
+    def move(self, names):
+        self.start(names)
+        self.publish(self.far, "in", [b"lost"])
+        self.await_positions(2, len(names))
+
+    def bodies_until_end(self, name):
+        """Without LAST, which some offsets repeat."""
+        bodies, client = [], self.home.client()
+        while (body := self.get(client, name).body) != b"end":
+            bodies += [] if body == LAST else [body]
+        return bodies
+
+    def check_that_they_repeat(self, names):
+        self.start(names)
+        self.publish(self.far, "in", [b"end"])
+        self.assertEqual({name: self.bodies_until_end(name) for name in names}, {name: [b"lost"] for name in names})
+
+    def test_a_failover_skips_nothing_and_later_definitions_repeat_nothing(self):
+        sites = self.enterContext(Sites(1, 1))
+        self.begin(sites.east.node)
+        sites.await_copy()
+        standby = sites.west.node
+        standby.stop()
+        names = [*self.OFFSETS, "not-copied"]
+        self.move(names)
+        sites.east.kill()
+        standby.start()
+        sites.failover()
+        self.home = standby
+        self.check_that_they_repeat(names)
+        self.await_positions(3, len(names))
+        for name in names:
+            self.home.ctl("clear_parameter", "shovel", name)
+            self.home.ctl("delete_queue", name)  # It would recognise duplicates.
+        await_that(lambda: self.home.ctl("list_global_parameters").count("_deleted") == len(names), "the notes are stored")
+        self.home.restart()
+        self.publish(self.far, "in", [b"backlog", b"end"])
+        names.append("new")
+        self.start(names)
+        self.publish(self.far, "in", [b"end"])
+        self.assertEqual({name: self.bodies_until_end(name) for name in names},
+                         {name: [b"backlog"] for name in names} | {"new": []})
+
+    def test_a_restore_skips_nothing_even_if_it_is_repeated(self):
+        self.begin(one_node(self.enterContext, "near"))
+        backup = self.home.folder / "backup"
+        self.home.ctl("backup", backup)
+        self.move(self.OFFSETS)
+        for end, options in enumerate(([], ["--vhost", "/"], []), 3):
+            for name in self.OFFSETS:
+                self.home.ctl("clear_parameter", "shovel", name)
+                self.home.ctl("delete_queue", name)
+            await_that(lambda: "read_until" not in self.home.ctl("list_global_parameters"), "the positions are deleted")
+            self.home.ctl("restore", backup, *options)
+            self.check_that_they_repeat(self.OFFSETS)
+            self.await_positions(end, len(self.OFFSETS))
+        before = self.home.ctl("list_global_parameters")
+        self.home.ctl("restore", backup)
+        self.assertEqual(*(re.findall(r"position_loss.*", each) for each in (before, self.home.ctl("list_global_parameters"))))
 
 
 class StreamWithoutOffsetTest(ShovelTest):

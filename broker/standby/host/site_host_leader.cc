@@ -8,6 +8,7 @@
 #include "broker/messages/message_position.h"
 #include "broker/ports/availability.h"
 #include "broker/standby/host/site_host.h"
+#include "cluster/parameters/link_position.h"
 
 namespace warren::broker {
 namespace {
@@ -190,9 +191,15 @@ void SiteHost::OnTakenOver(const TakingOver& work) {
   if (cluster::Site site = context_.site(); site.role == cluster::SiteRole::kTakingOver) {
     site.role = cluster::SiteRole::kActive;
     RecordTakeOver(work, &site);
+    const bool is_failover = !site.is_planned && !IsSplitting(site);
+    const queue::Time copied = site.cut ? site.cut->time : queue::Time();
     if (IsSplitting(site)) site = *EndPairing(std::move(site));
     site.version = context_.site().version + 1;
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
+    if (is_failover) {
+      batch.steps.emplace_back(
+          cluster::RecordOfLoss(std::nullopt, copied, queue::Time(context_.Now().value())));
+    }
     // The queues know the other site's producers, whose names contain its groups. Links look for
     // the last word.
     batch.steps.emplace_back(cluster::PutGlobalParameter{
