@@ -120,7 +120,8 @@ class FormationTest(WithThreeSeeds):
         a.launch()
         self.await_reason(a, "only 1 of the 3 expected nodes")
         with tempfile.TemporaryDirectory() as folder:  # The steps of docs/clusters.md.
-            a.ctl("backup", folder)
+            # The node gives that reason before all its services have started.
+            await_that(lambda: self.says(a, "backup", folder)[0] == 0, "the node accepts a backup")
             a.ctl("verify_backup", folder)
             self.assertIn("would be lost", a.ctl("join_cluster", self.addresses["b"], code=69))
             a.ctl("join_cluster", self.addresses["b"], "--for-good")
