@@ -306,8 +306,9 @@ void SourceConsumer::Consume() {
     consumer.arguments.Set(broker::kLinkArgument, run_->identity() + " next");
   }
   // A link without an offset does not know yet whether it reads a stream.
-  if (const auto latest = run_->memory().stream_position.FindLatestStart();
-      KeepsStreamPositions()) {
+  if (KeepsStreamPositions()) {
+    const auto latest = run_->memory().stream_position.FindLatestStart(
+        StreamPosition::HashOf(consumer.queue, consumer.arguments.Find(kStreamOffset)));
     if (latest.offset) consumer.arguments.Set(broker::kLinkLatestArgument, *latest.offset);
     if (latest.time) consumer.arguments.Set(broker::kLinkLatestTimeArgument, *latest.time);
   }

@@ -44,6 +44,17 @@ uint64_t StreamPosition::HashOf(std::string_view stream, const amqp::Value* offs
   return broker::StableHash(name, broker::StableHash(StartOf(offset).ToText())) | 1;
 }
 
+void StreamPosition::Losses::Add(int64_t start) {
+  const bool has_run = std::ranges::any_of(sources, &Source::is_trusted);
+  since = has_run ? start : std::min(start, since.value_or(start));
+  for (Source& each : sources) each.is_trusted = false;
+}
+
+StreamPosition::Losses::Source StreamPosition::Losses::Find(uint64_t stream) const {
+  const auto found = std::ranges::find(sources, stream, &Source::stream);
+  return found == sources.end() ? Source{.stream = stream} : *found;
+}
+
 StreamPosition::State StreamPosition::state() const {
   State state = state_;
   if (!unsettled_.empty()) state.known = unsettled_.begin()->second;
@@ -92,9 +103,16 @@ std::optional<amqp::Value> StreamPosition::OnConsume(absl::Time now) {
 
 // Unless a delivery follows at once, the link is at the end of the stream.
 void StreamPosition::OnConsuming(absl::Time now) {
-  state_.losses.since.reset();
-  if (!state_.read_until && !state_.known)
+  if (!HasBegun()) {
     state_.read_until = absl::ToUnixSeconds(now) - kClockDifferenceMaxSeconds;
+    // The lost site may have this link too.
+    if (state_.losses.Concern(state_.stream)) state_.shares_identity = true;
+  }
+  if (!state_.losses.since && state_.period == 0) return;
+  std::vector<Losses::Source>& sources = state_.losses.sources;
+  std::erase_if(sources, [this](const auto& each) { return each.stream == state_.stream; });
+  if (sources.size() >= Losses::kSourcesMax) sources.erase(sources.begin());
+  sources.push_back({.stream = state_.stream, .period = state_.period, .is_trusted = true});
 }
 
 StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
@@ -133,10 +151,10 @@ std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
   return !start && state_.is_rewound && !state_.depends_on_time ? start_ : start;
 }
 
-StreamPosition::LatestStart StreamPosition::FindLatestStart() const {
+StreamPosition::LatestStart StreamPosition::FindLatestStart(uint64_t stream) const {
   LatestStart latest;
   // Any position of the source may be from a first consumer in the lost time.
-  if (const auto lost = state_.losses.since; lost && !state_.known && !state_.read_until) {
+  if (const auto lost = state_.losses.since; lost && state_.losses.Concern(stream) && !HasBegun()) {
     if (!DependsOnTime(start_)) return {.offset = start_};
     const int64_t first = FindTimeOfStart(absl::FromUnixSeconds(*lost));
     return {.time = TimeValue(std::min(first, state_.since.value_or(first)) -

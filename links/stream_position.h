@@ -2,10 +2,13 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 
@@ -33,8 +36,22 @@ class StreamPosition {
   // After a failover or a restore, the source may have a position of which the link knows nothing.
   struct Losses {
     std::array<uint64_t, 2> seen{};  // Hashes of the cluster's and the vhost's RecordOfLoss().
-    // The start of the earliest loss since the link's last consumer. In seconds since 1970.
-    std::optional<int64_t> since{};
+    std::optional<int64_t> since{};  // The start of the lost time, in seconds since 1970.
+    // The source has a position for each State::stream that the link has had.
+    struct Source {
+      uint64_t stream = 0;
+      uint64_t period = 0;
+      bool is_trusted = false;  // It has had a consumer since the latest loss.
+      friend bool operator==(const Source&, const Source&) = default;
+    };
+    static constexpr size_t kSourcesMax = 8;
+    std::vector<Source> sources{};  // The latest one is last.
+
+    void Add(int64_t start);
+    // Returns an untrusted one with the period 0 if the link does not remember it.
+    Source Find(uint64_t stream) const;
+    // Returns whether the source's position may be from the lost time.
+    bool Concern(uint64_t stream) const { return since && !Find(stream).is_trusted; }
     friend bool operator==(const Losses&, const Losses&) = default;
   };
 
@@ -63,7 +80,7 @@ class StreamPosition {
     friend bool operator==(const State&, const State&) = default;
   };
   StreamPosition() = default;
-  explicit StreamPosition(const State& state) : state_(state) {}
+  explicit StreamPosition(State state) : state_(std::move(state)) {}
   State state() const;
   bool empty() const;
 
@@ -101,12 +118,12 @@ class StreamPosition {
   // was started from snapshots of its volumes, and so lacks messages that the link has moved.
   void OnRestart() { state_.may_be_restored = true; }
   // The latest start that skips nothing after such a restore, or after a loss. The time matters if
-  // the stream has been replaced since.
+  // the stream has been replaced since. `stream` is HashOf() the definition.
   struct LatestStart {
     std::optional<amqp::Value> offset{};
     std::optional<amqp::Value> time{};
   };
-  LatestStart FindLatestStart() const;
+  LatestStart FindLatestStart(uint64_t stream) const;
   // Returns where the link begins if it is rewound, or if Warren has no position for it; nullopt
   // for the x-stream-offset of the definition. A missing position means that the stream is new.
   std::optional<amqp::Value> FindStartAtWarren() const;
@@ -114,6 +131,7 @@ class StreamPosition {
  private:
   std::optional<amqp::Value> FindStartInNewStream() const;
   int64_t FindTimeOfStart(absl::Time now) const;
+  bool HasBegun() const { return state_.known || state_.read_until; }
 
   State state_;  // Its `known` is the latest message, and counts as settled.
   amqp::Value start_{"next"};

@@ -126,16 +126,18 @@ TEST(StreamPositionTest, ARestartRepeatsLittleAlsoAfterTheOffsetsWereForgotten) 
   StreamPosition position;
   position.Begin("log", &first);
   position.OnRestart();
-  EXPECT_EQ(position.FindLatestStart().offset, first);
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).offset, first);
   position.OnConsuming(kFirstConsume);
-  EXPECT_EQ(position.FindLatestStart().offset, std::nullopt);
-  EXPECT_EQ(position.FindLatestStart().time, amqp::Value(amqp::Timestamp{995}));
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).offset, std::nullopt);
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).time,
+            amqp::Value(amqp::Timestamp{995}));
   position.OnDelivered(1, At(40), kFirstConsume + absl::Seconds(500));
   position.OnSettled(1);
   position.ForgetOffsets();
   position.OnRestart();
-  EXPECT_EQ(position.FindLatestStart().offset, amqp::Value(int64_t{41}));
-  EXPECT_EQ(position.FindLatestStart().time, amqp::Value(amqp::Timestamp{1501}));
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).offset, amqp::Value(int64_t{41}));
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).time,
+            amqp::Value(amqp::Timestamp{1501}));
 }
 
 TEST(StreamPositionTest, ALinkThatSharesItsIdentityNeverTrustsALaterPosition) {
@@ -143,7 +145,7 @@ TEST(StreamPositionTest, ALinkThatSharesItsIdentityNeverTrustsALaterPosition) {
   position.Begin("log", nullptr);
   position.OnDelivered(1, At(40), kFirstConsume);
   position.Begin("log", nullptr);
-  EXPECT_EQ(position.FindLatestStart().offset, amqp::Value(int64_t{40}));
+  EXPECT_EQ(position.FindLatestStart(position.state().stream).offset, amqp::Value(int64_t{40}));
 }
 
 TEST(StreamPositionTest, AnotherStreamHasNoPosition) {

@@ -15,10 +15,10 @@
 
 namespace warren::cluster {
 
-// Without a vhost, the loss concerns all of them.
-inline std::string NameOfLoss(const std::optional<std::string>& vhost = std::nullopt) {
+// `vhost` is the Fingerprint() of its name. Without one, the loss concerns all vhosts.
+inline std::string NameOfLoss(std::optional<uint64_t> vhost = std::nullopt) {
   std::string name = absl::StrCat(kLinkPositionParameterPrefix, "loss");
-  if (vhost) absl::StrAppend(&name, "_", absl::Hex(Fingerprint(*vhost), absl::kZeroPad16));
+  if (vhost) absl::StrAppend(&name, "_", absl::Hex(*vhost, absl::kZeroPad16));
   return name;
 }
 inline bool IsLoss(std::string_view name) { return name.starts_with(NameOfLoss()); }
@@ -26,8 +26,9 @@ inline bool IsLoss(std::string_view name) { return name.starts_with(NameOfLoss()
 // Tells links that the cluster may lack what they have moved after `since`.
 inline PutGlobalParameter RecordOfLoss(const std::optional<std::string>& vhost, queue::Time since,
                                        queue::Time now) {
-  return {{NameOfLoss(vhost), absl::StrCat(R"({"since":)", since.value() / 1'000'000,
-                                           R"(,"recorded":)", now.value(), "}")}};
+  return {{vhost ? NameOfLoss(Fingerprint(*vhost)) : NameOfLoss(),
+           absl::StrCat(R"({"since":)", since.value() / 1'000'000, R"(,"recorded":)", now.value(),
+                        "}")}};
 }
 
 }  // namespace warren::cluster

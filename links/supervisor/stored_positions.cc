@@ -57,14 +57,27 @@ amqp::Uri UriOf(const Endpoint& end) {
                               : amqp::ParseUri(end.uris[0].Reveal()).value_or(amqp::Uri());
 }
 
-// A static shovel belongs to the vhost of its destination, unless only its source is in this
-// cluster.
-std::string VhostOfLink(const LinkSpec& spec) {
-  if (!spec.is_node_local) return spec.id.vhost;
+// Returns a hash. A static shovel belongs to the vhost of its destination, unless only its source
+// is in this cluster.
+uint64_t VhostOfLink(const LinkSpec& spec) {
+  if (!spec.is_node_local) return cluster::Fingerprint(spec.id.vhost);
   const bool is_outgoing = UriOf(spec.source).host.empty() &&
                            (spec.destination.is_http || !UriOf(spec.destination).host.empty());
   const Endpoint& end = is_outgoing ? spec.source : spec.destination;
-  return UriOf(end).vhost.value_or(end.vhost);
+  return cluster::Fingerprint(UriOf(end).vhost.value_or(end.vhost));
+}
+
+std::vector<StreamPosition::Losses::Source> DecodeSources(const boost::json::value* value) {
+  std::vector<StreamPosition::Losses::Source> sources;
+  if (value == nullptr || !value->is_array()) return sources;
+  for (const boost::json::value& each : value->get_array()) {
+    const boost::json::object* const fields = each.if_object();
+    if (fields == nullptr || sources.size() == StreamPosition::Losses::kSourcesMax) continue;
+    sources.push_back({.stream = UnsignedOf(fields->if_contains("stream")).value_or(0),
+                       .period = UnsignedOf(fields->if_contains("period")).value_or(0),
+                       .is_trusted = fields->contains("is_trusted")});
+  }
+  return sources;
 }
 
 // Returns true unless the link has only advanced.
@@ -138,6 +151,13 @@ std::string StoredPositions::Encode(const Record& record) {
   if (state.losses.seen[0] != 0) fields["loss"] = state.losses.seen[0];
   if (state.losses.seen[1] != 0) fields["loss_of_vhost"] = state.losses.seen[1];
   if (state.losses.since) fields["lost_since"] = *state.losses.since;
+  boost::json::array sources;
+  for (const StreamPosition::Losses::Source& each : state.losses.sources) {
+    boost::json::object source{{"stream", each.stream}, {"period", each.period}};
+    if (each.is_trusted) source["is_trusted"] = true;
+    sources.emplace_back(std::move(source));
+  }
+  if (!sources.empty()) fields["sources"] = std::move(sources);
   if (state.period != 0) fields["period"] = state.period;
   if (state.may_be_new) fields["may_be_new"] = true;
   if (state.is_rewound) fields["is_rewound"] = true;
@@ -182,7 +202,9 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
                           .forgotten = number("forgotten"),
                           .may_be_restored = fields.contains("may_be_restored"),
                           .shares_identity = fields.contains("shares_identity"),
-                          .losses = {{hash("loss"), hash("loss_of_vhost")}, number("lost_since")}}};
+                          .losses = {{hash("loss"), hash("loss_of_vhost")},
+                                     number("lost_since"),
+                                     DecodeSources(fields.if_contains("sources"))}}};
   if (const std::optional<int64_t> offset = number("offset"))
     record.state.known = {*offset, hash("digest"), fields.contains("is_settled")};
   const boost::json::value* const servers = fields.if_contains("servers");
@@ -242,12 +264,13 @@ void StoredPositions::DeleteRestored(const std::string& name, const StreamPositi
 void StoredPositions::OnCatalog(const Catalog& catalog, const std::vector<LinkSpec>& specs) {
   std::map<std::string, uint64_t> births;
   for (const LinkSpec& spec : specs) births[PrefixOfPosition(spec.id)] = spec.birth;
+  // A loss in this version of the catalog may be later than the deletions.
+  NoteDeletions(written_, births);
+  NoteDeletions(unwritten_, births);
   losses_.clear();
   for (auto each = catalog.parameters.lower_bound(cluster::NameOfLoss());
        each != catalog.parameters.end() && cluster::IsLoss(each->first); ++each)
     losses_.insert(*each);
-  NoteDeletions(written_, births);
-  NoteDeletions(unwritten_, births);
   history_ = catalog.history;
   link_id_ = catalog.link_id;
   epoch_ = catalog.epoch;
@@ -303,20 +326,26 @@ void StoredPositions::NoteDeletions(const std::map<std::string, Record>& records
     if (losses_.empty() || name.starts_with(PrefixOfRestored(name)) ||
         (FindLatest(note) == nullptr && ++notes > kDeletedNotesMax))
       continue;
-    // Until it has had a consumer, the source has no position for the link's new period.
-    const StreamPosition::State& last = record.state;
-    unwritten_[note] = {.revision = NextRevision(note),
-                        .vhost = record.vhost,
-                        .state = {.stream = last.stream,
-                                  .period = last.losses.since ? 0 : last.period,
-                                  .losses = last.losses}};
+    StreamPosition position(record.state);
+    position.ForgetOffsets();
+    const StreamPosition::State last = position.state();
+    StreamPosition::State kept{.stream = last.stream,
+                               .period = last.period,
+                               .losses = AddLosses(record.vhost, last.losses)};
+    if (kept.losses.Concern(last.stream) && last.read_until) {  // It limits the source's position.
+      kept.depends_on_time = last.depends_on_time;
+      kept.read_until = last.read_until;
+      kept.forgotten = last.forgotten;
+      kept.shares_identity = true;
+    }
+    unwritten_[note] = {
+        .revision = NextRevision(note), .vhost = record.vhost, .state = std::move(kept)};
   }
 }
 
-StreamPosition::Losses StoredPositions::AddLosses(const LinkSpec& spec,
+StreamPosition::Losses StoredPositions::AddLosses(uint64_t vhost,
                                                   StreamPosition::Losses losses) const {
-  if (losses_.empty() || spec.stream == 0) return losses;
-  const std::array names = {cluster::NameOfLoss(), cluster::NameOfLoss(VhostOfLink(spec))};
+  const std::array names = {cluster::NameOfLoss(), cluster::NameOfLoss(vhost)};
   for (size_t i = 0; i < names.size(); ++i) {
     const auto found = losses_.find(names[i]);
     if (found == losses_.end()) continue;
@@ -324,9 +353,7 @@ StreamPosition::Losses StoredPositions::AddLosses(const LinkSpec& spec,
     if (std::exchange(losses.seen[i], hash) == hash) continue;
     const boost::json::value loss = cluster::ParseStoredJson(found->second);
     const auto* const since = loss.is_object() ? loss.get_object().if_contains("since") : nullptr;
-    const auto seconds =
-        static_cast<int64_t>(std::min<uint64_t>(UnsignedOf(since).value_or(0), UINT32_MAX));
-    losses.since = std::min(seconds, losses.since.value_or(seconds));
+    losses.Add(static_cast<int64_t>(std::min<uint64_t>(UnsignedOf(since).value_or(0), UINT32_MAX)));
   }
   return losses;
 }
@@ -374,22 +401,32 @@ const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& sp
   return relative != nullptr ? relative : own != nullptr ? own : stranger;
 }
 
+// For a link without a position. `earlier` is the note of its deletion, its record for another
+// stream or offset, or null.
+StreamPosition StoredPositions::StartAfter(const LinkSpec& spec, const Record* earlier) const {
+  if (spec.stream == 0) return {};
+  const StreamPosition::State last = earlier == nullptr ? StreamPosition::State() : earlier->state;
+  StreamPosition::State state{.period = last.period,
+                              .losses = AddLosses(VhostOfLink(spec), last.losses)};
+  if (last.stream == spec.stream && last.read_until && state.losses == last.losses) state = last;
+  if (state.losses.since) state.period = state.losses.Find(spec.stream).period;
+  return StreamPosition(std::move(state));
+}
+
 StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   const std::string name = NameOf(spec);
-  const Record* record = FindLatest(name);
-  if (spec.is_node_local) record = FindInherited(spec, record);
-  if (record == nullptr) {
-    const Record* const note = FindLatest(WithoutNode(name) + kDeletedMark);
-    const StreamPosition::State last = note == nullptr ? StreamPosition::State() : note->state;
-    return StreamPosition({.period = last.period, .losses = AddLosses(spec, last.losses)});
-  }
+  const Record* const own = FindLatest(name);
+  const Record* record = spec.is_node_local ? FindInherited(spec, own) : own;
+  if (record == nullptr)
+    return StartAfter(spec, own != nullptr ? own : FindLatest(WithoutNode(name) + kDeletedMark));
   if (const Record* const restored = FindSuperseding(name, record->state)) record = restored;
   // A switchover loses nothing, but an earlier promotion may have. A site that is promoted again
   // after a false alarm keeps its history.
   const bool is_switched = (history_ & kAfterSwitchover) != 0 && record->history != history_ &&
                            record->epoch + 1 == epoch_;
   StreamPosition::State state = record->state;
-  state.losses = AddLosses(spec, state.losses);
+  if (spec.stream != 0) state.losses = AddLosses(VhostOfLink(spec), state.losses);
+  if (state.losses.since && state.stream != spec.stream) return StartAfter(spec, record);
   const bool has_failed_over = record->epoch != 0 && record->epoch < epoch_ && !is_switched;
   // Only the source knows its position. With another identity, the link would begin at the end.
   const bool lacks_start =
@@ -416,8 +453,7 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   return position;
 }
 
-void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& state,
-                           Moment moment) {
+void StoredPositions::Note(const LinkSpec& spec, StreamPosition::State state, Moment moment) {
   if (!births_ || (state.stream == 0 && moment == Moment::kRunning)) return;
   const std::string name = NameOf(spec);
   if (moment == Moment::kStopped && !running_.contains(name)) return;
@@ -427,6 +463,9 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
   if (state.stream == 0 || moment == Moment::kStarted || link == births_->end() ||
       link->second > spec.birth)
     return;
+  // A restore takes nothing from a link that runs through it.
+  if (!losses_.empty() && state.read_until)
+    state.losses.seen = AddLosses(VhostOfLink(spec), state.losses).seen;
   const Record* const latest = FindLatest(name);
   const uint64_t family = broker::StableHash(spec.family);
   if (latest == nullptr || latest->state != state || latest->epoch != epoch_ ||
@@ -438,7 +477,7 @@ void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& st
     record.epoch = epoch_;
     record.link_id = link_id;
     record.family = family;
-    record.vhost = cluster::Fingerprint(VhostOfLink(spec));
+    record.vhost = VhostOfLink(spec);
     record.revision = NextRevision(name);
     is_urgent_ = is_urgent_ || latest == nullptr || DiffersInKind(latest->state, state);
     deleted_.erase(name);

@@ -48,7 +48,7 @@ class StoredPositions {
   // Returns the position for a link that starts on this node.
   StreamPosition Load(const LinkSpec& spec) const;
   enum class Moment : uint8_t { kStarted, kRunning, kStopped };
-  void Note(const LinkSpec& spec, const StreamPosition::State& state, Moment moment);
+  void Note(const LinkSpec& spec, StreamPosition::State state, Moment moment);
   // Another node may run the links now, so the positions on this one may be obsolete.
   void OnLeaseLost();
   // Returns whether the link must start again, because a restore has added an earlier position.
@@ -83,7 +83,8 @@ class StoredPositions {
   bool IsDeleted(const std::string& name, const std::map<std::string, uint64_t>& births) const;
   void NoteDeletions(const std::map<std::string, Record>& records,
                      const std::map<std::string, uint64_t>& births);
-  StreamPosition::Losses AddLosses(const LinkSpec& spec, StreamPosition::Losses losses) const;
+  StreamPosition::Losses AddLosses(uint64_t vhost, StreamPosition::Losses losses) const;
+  StreamPosition StartAfter(const LinkSpec& spec, const Record* earlier) const;
   bool HasEnded(const std::string& name, const Record& record) const;
   const Record* FindLatest(const std::string& name) const;
   uint64_t NextRevision(const std::string& name) const;

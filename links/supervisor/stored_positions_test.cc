@@ -185,14 +185,14 @@ TEST_F(StoredPositionsTest, ASwitchoverDoesNotHideAnEarlierLoss) {
 TEST_F(StoredPositionsTest, APositionFromBeforeTheProcessLimitsThatOfAnotherCluster) {
   a_.Note(spec_, At(1), Moment::kRunning);
   Write(a_);
-  EXPECT_EQ(b_.Load(spec_).FindLatestStart().offset, std::nullopt);
+  EXPECT_EQ(b_.Load(spec_).FindLatestStart(spec_.stream).offset, std::nullopt);
   StoredPositions restarted(replication::NodeId(3), 7);
   for (int i = 0; i < 2; ++i) restarted.OnCatalog(catalog_, {spec_});
-  EXPECT_EQ(restarted.Load(spec_).FindLatestStart().offset, amqp::Value(int64_t{2}));
+  EXPECT_EQ(restarted.Load(spec_).FindLatestStart(spec_.stream).offset, amqp::Value(int64_t{2}));
   a_.Note(spec_, At(2), Moment::kStopped);
   Write(a_);
   restarted.OnCatalog(catalog_, {spec_});
-  EXPECT_EQ(restarted.Load(spec_).FindLatestStart().offset, std::nullopt);
+  EXPECT_EQ(restarted.Load(spec_).FindLatestStart(spec_.stream).offset, std::nullopt);
 }
 
 TEST_F(StoredPositionsTest, ASiteThatIsPromotedAgainIsRewoundUnderAnotherIdentity) {

@@ -1,14 +1,22 @@
 """An active cluster and its standby, on loopback."""
 
 import contextlib
+import struct
 import time
 
+from tests.harness import programs
 from tests.harness.broker import Broker
 from tests.harness.ports import free_port
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster
 
 SECRET = "the-secret-of-two-sites-in-a-test"
+
+
+def clock_environment(node):
+    """Returns the variables that give a program the wall clock of the node; see Site.use_clock()."""
+    return {"LD_PRELOAD": programs.path("warren-wall-clock.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
+            "CHAOS_WALL_CLOCK": str(node.folder / "wall-clock")}
 
 
 class Site(Cluster):
@@ -43,6 +51,18 @@ class Site(Cluster):
     def kill(self):
         for node in self.values():
             node.kill()
+
+    def use_clock(self, seconds_ahead):
+        """Gives the nodes a wall clock that set_clock() can change. Call it before they start."""
+        self.set_clock(seconds_ahead)
+        for node in self.values():
+            node.command[:0] = ["env", *(f"{name}={value}" for name, value in clock_environment(node).items())]
+
+    def set_clock(self, seconds_ahead):
+        for node in self.values():
+            path = node.folder / "wall-clock"
+            with open(path, "r+b" if path.exists() else "wb") as clock:
+                clock.write(struct.pack("=q", seconds_ahead))
 
 
 class Sites:

@@ -13,6 +13,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME successors
     COMMAND Python3::Interpreter -m tests.links.successors --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME lost_time
+    COMMAND Python3::Interpreter -m tests.links.lost_time --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME migration
     COMMAND Python3::Interpreter -m tests.links.migration --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
@@ -28,7 +31,7 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     COMMAND Python3::Interpreter -m tests.links.moved_streams --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(moved_streams PROPERTIES TIMEOUT 600 LABELS scenarios)
-  set_tests_properties(federation shovels amqp10_links successors migration PROPERTIES TIMEOUT 600 LABELS scenarios)
+  set_tests_properties(federation shovels amqp10_links successors lost_time migration PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME moved_subscribers
     COMMAND Python3::Interpreter -m tests.links.moved_subscribers --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

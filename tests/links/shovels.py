@@ -19,7 +19,7 @@ from tests.links.web_server import WebServer
 
 LAST = b"last"
 MODES = ("on-confirm", "on-publish", "no-ack")
-STATUS = ("name", "state", "blocked_status", "termination_reason", "forwarded", "pending")
+STATUS = ("name", "state", "source_queue", "blocked_status", "termination_reason", "forwarded", "pending")
 
 
 def numbers(count, size=1):

@@ -211,7 +211,7 @@ class SuccessorTest(ShovelTest):
         self.assertEqual({name: self.bodies(far, name) for name in sources}, {name: [b"backlog"] for name in sources})
 
 
-def _static(**keys):
+def static_shovel(**keys):
     keys = {"src_uri": "amqp://", "src_queue": "stream", "src_predeclared": "true", "dest_uri": "amqp://",
             "dest_queue": "out", "dest_predeclared": "true", "reconnect_delay": "1"} | keys
     return {f"warren.shovel.s.{key}": each for key, each in keys.items()}
@@ -324,104 +324,6 @@ class DefinedAgainTest(ShovelTest):
         self.assertEqual(self.bodies(far, "out"), [b"backlog"])
 
 
-class FirstConsumerTest(ShovelTest):
-    """The cluster loses the time in which its shovels have begun to read with their offsets."""
-
-    AMQP10 = {"src_protocol": "amqp10", "src_queue": None, "src_address": "/queues/in"}
-    OFFSETS = {"first": "first", "number": 0, "next": "next", "age": "1h", "none": None, "amqp10": "next", "edited": "next",
-               "edited-first": "first"}
-
-    def define(self, name, offset, **keys):
-        keys |= self.AMQP10 if name == "amqp10" else {}
-        self.shovel(self.far.uri, "amqp://", name, dest_queue=name,
-                    src_consumer_args=None if offset is None else {"x-stream-offset": offset}, **keys)
-
-    def await_positions(self, offset, count):
-        def listed():
-            return self.far.ctl("list_stream_tracking", "in")
-        await_that(lambda: len(re.findall(rf"warren-link-\w+\s+{offset}\b", listed())) >= count, listed)
-
-    def begin(self, home):
-        """The stream has one message. Two shovels have read it with another offset."""
-        self.home, self.far = home, one_node(self.enterContext, "far")
-        self.queue(self.far.default_client, "in", queue_type="stream")
-        self.publish(self.far, "in", [LAST])
-        for name, offset in self.OFFSETS.items():
-            self.queue(home.client(), name)
-            if name.startswith("edited"):
-                self.define(name, "last")
-                self.assertEqual(self.bodies(home, name), [])
-            self.define(name, offset, paused=True)
-            self.await_status(name, state="paused")
-        await_that(lambda: home.ctl("list_global_parameters").count("read_until") == 2, "the positions are stored")
-
-    def start(self, names):
-        for name in names:
-            self.define(name, self.OFFSETS.get(name, "next"))
-        for name in names:
-            self.await_status(name, state="running")
-
-    def move(self, names):
-        self.start(names)
-        self.publish(self.far, "in", [b"lost"])
-        self.await_positions(2, len(names))
-
-    def bodies_until_end(self, name):
-        """Without LAST, which some offsets repeat."""
-        bodies, client = [], self.home.client()
-        while (body := self.get(client, name).body) != b"end":
-            bodies += [] if body == LAST else [body]
-        return bodies
-
-    def check_that_they_repeat(self, names):
-        self.start(names)
-        self.publish(self.far, "in", [b"end"])
-        self.assertEqual({name: self.bodies_until_end(name) for name in names}, {name: [b"lost"] for name in names})
-
-    def test_a_failover_skips_nothing_and_later_definitions_repeat_nothing(self):
-        sites = self.enterContext(Sites(1, 1))
-        self.begin(sites.east.node)
-        sites.await_copy()
-        standby = sites.west.node
-        standby.stop()
-        names = [*self.OFFSETS, "not-copied"]
-        self.move(names)
-        sites.east.kill()
-        standby.start()
-        sites.failover()
-        self.home = standby
-        self.check_that_they_repeat(names)
-        self.await_positions(3, len(names))
-        for name in names:
-            self.home.ctl("clear_parameter", "shovel", name)
-            self.home.ctl("delete_queue", name)  # It would recognise duplicates.
-        await_that(lambda: self.home.ctl("list_global_parameters").count("_deleted") == len(names), "the notes are stored")
-        self.home.restart()
-        self.publish(self.far, "in", [b"backlog", b"end"])
-        names.append("new")
-        self.start(names)
-        self.publish(self.far, "in", [b"end"])
-        self.assertEqual({name: self.bodies_until_end(name) for name in names},
-                         {name: [b"backlog"] for name in names} | {"new": []})
-
-    def test_a_restore_skips_nothing_even_if_it_is_repeated(self):
-        self.begin(one_node(self.enterContext, "near"))
-        backup = self.home.folder / "backup"
-        self.home.ctl("backup", backup)
-        self.move(self.OFFSETS)
-        for end, options in enumerate(([], ["--vhost", "/"], []), 3):
-            for name in self.OFFSETS:
-                self.home.ctl("clear_parameter", "shovel", name)
-                self.home.ctl("delete_queue", name)
-            await_that(lambda: "read_until" not in self.home.ctl("list_global_parameters"), "the positions are deleted")
-            self.home.ctl("restore", backup, *options)
-            self.check_that_they_repeat(self.OFFSETS)
-            self.await_positions(end, len(self.OFFSETS))
-        before = self.home.ctl("list_global_parameters")
-        self.home.ctl("restore", backup)
-        self.assertEqual(*(re.findall(r"position_loss.*", each) for each in (before, self.home.ctl("list_global_parameters"))))
-
-
 class StreamWithoutOffsetTest(ShovelTest):
     def move_as(self, user, **properties):
         """After a change of its user, a shovel asks a stream for the last message that it has moved, and skips it."""
@@ -472,7 +374,7 @@ class StaticShovelTest(ShovelTest):
 
     def test_continues_at_the_other_site_and_back(self):
         far = one_node(self.enterContext, "far")
-        sites = self.enterContext(Sites(settings=_static(dest_uri=far.uri)))
+        sites = self.enterContext(Sites(settings=static_shovel(dest_uri=far.uri)))
         self.home = sites.east.node
         self.queue(self.home.client(), "stream", queue_type="stream")
         self.queue(far.default_client, "out")
@@ -492,7 +394,7 @@ class StaticShovelTest(ShovelTest):
     def test_repeats_what_the_standby_has_missed_after_a_failover(self):
         far = one_node(self.enterContext, "far")
         self.queue(far.default_client, "stream", queue_type="stream")
-        sites = self.enterContext(Sites(settings=_static(src_uri=far.uri, src_consumer_args='{"x-stream-offset":"first"}')))
+        sites = self.enterContext(Sites(settings=static_shovel(src_uri=far.uri, src_consumer_args='{"x-stream-offset":"first"}')))
         self.home = sites.east.node
         self.queue(self.home.client(), "out")
         self.publish(far, "stream", [b"copied"])
@@ -510,14 +412,14 @@ class StaticShovelTest(ShovelTest):
         self.assertIn(b"missed", self.bodies(self.home, "out"))
 
     def test_repeats_nothing_when_a_change_of_its_destination_is_undone(self):
-        self.home = node = one_node(self.enterContext, "one", _static())
+        self.home = node = one_node(self.enterContext, "one", static_shovel())
         for name in ("out", "other"):
             self.queue(node.default_client, name)
         self.queue(node.default_client, "stream", queue_type="stream")
         self.await_positions(node, 0)
         for moved, destination in enumerate(("other", "out"), 1):
             node.stop()
-            node.settings |= _static(dest_queue=destination)
+            node.settings |= static_shovel(dest_queue=destination)
             node.start()
             self.publish(node, "stream", [destination.encode(), LAST])
             self.assertEqual(self.bodies(node, destination), [destination.encode()])
@@ -646,7 +548,7 @@ class SplitTest(ShovelTest):
         self.assertEqual(self.bodies(clone, "q"), [b"later"])
 
     def test_static_shovels_wait_for_the_operator(self):
-        sites = self.enterContext(Sites(settings=_static(src_queue="in")))
+        sites = self.enterContext(Sites(settings=static_shovel(src_queue="in")))
         for name in ("in", "out"):
             self.queue(sites.east.node.client(), name)
         sites.await_copy()

@@ -2,32 +2,18 @@
 
 import contextlib
 import os
-import pathlib
 import struct
 import time
 import unittest
 import unittest.mock
 
-from tests.harness import programs
-from tests.harness.sites import Sites
+from tests.harness.sites import Sites, clock_environment
 from tests.harness.stream_app import StreamApp
 from tests.harness.stream_client import KEYS
 from tests.harness.waiting import await_that
 from tests.standby.clients import QUORUM, STREAM, bodies_of, consume, declare, numbers, publish, take
 
 _HOUR = 3600
-
-
-def _environment(node):
-    return {"LD_PRELOAD": programs.path("warren-wall-clock.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
-            "CHAOS_WALL_CLOCK": str(node.folder / "wall-clock")}
-
-
-def _set_clock(site, seconds_ahead):
-    for node in site.values():
-        path = node.folder / "wall-clock"
-        with open(path, "r+b" if path.exists() else "wb") as clock:
-            clock.write(struct.pack("=q", seconds_ahead))
 
 
 def _first_chunk_time(site):
@@ -43,11 +29,9 @@ class ClockTest(unittest.TestCase):
         """The clocks of east are an hour slow at first, and are then corrected. Its messages last for half an hour."""
         sites = Sites(*sizes, paired=False, streams=True)
         for site, ahead in ((sites.east, -_HOUR), (sites.west, 0)):
-            _set_clock(site, ahead)
-            for node in site.values():
-                node.command[:0] = ["env", *(f"{name}={value}" for name, value in _environment(node).items())]
+            site.use_clock(ahead)
         self.enterContext(sites)
-        _set_clock(sites.east, 0)
+        sites.east.set_clock(0)
         sites.east.node.await_log("node.clock_stepped")
         declare(sites.east, "q", QUORUM | {"x-message-ttl": 1_800_000})
         declare(sites.east, "s", STREAM | {"x-max-age": "30m"})
@@ -70,11 +54,11 @@ class ClockTest(unittest.TestCase):
 
     def test_steps_change_neither_the_lag_nor_the_ages_after_a_failover(self):
         sites = self.start(1, 3, paired=True)
-        _set_clock(sites.west, _HOUR)
+        sites.west.set_clock(_HOUR)
         later = (time.time() + _HOUR) * 1e6
         await_that(lambda: (status := sites.west.status())["last_cut_us"] > later and status["is_healthy"],
                    sites.west.status)
-        _set_clock(sites.west, 0)
+        sites.west.set_clock(0)
         await_that(lambda: sites.west.status()["last_cut_us"] < later, sites.west.status)
         sites.east.kill()
         sites.failover()
@@ -83,12 +67,12 @@ class ClockTest(unittest.TestCase):
     def test_a_command_keeps_its_timeout_right_after_a_step(self):
         sites = self.start(1, 3, paired=True)
         sites.east.kill()
-        _set_clock(sites.west, _HOUR)
+        sites.west.set_clock(_HOUR)
         sites.west.node.await_log("node.clock_stepped")
         for _ in range(2):  # After two readings, Abseil's clock would extrapolate the wrong time for two seconds.
             sites.west.status()
             time.sleep(0.6)
-        _set_clock(sites.west, 0)
+        sites.west.set_clock(0)
         sites.failover()
 
     def test_a_backup_has_the_corrected_times_and_a_restore_keeps_the_ages(self):
@@ -111,7 +95,7 @@ class ClockTest(unittest.TestCase):
         for queue in ("brief", "lasting"):
             publish(sites.west, queue, numbers(10))
         sites.west.node.ctl("backup", target)
-        _set_clock(sites.east, _HOUR)
+        sites.east.set_clock(_HOUR)
         await_that(lambda: sites.east.node.log().count("node.clock_stepped") == 2, "the second step")
         sites.east.node.ctl("restore", target)
         for queue in ("brief", "lasting"):
@@ -125,10 +109,10 @@ class ClockTest(unittest.TestCase):
         declare(sites.west, "q", QUORUM | {"x-message-ttl": 1_800_000})
         publish(sites.west, "q", numbers(10))
         sites.west.node.ctl("backup", target)
-        _set_clock(sites.west, _HOUR)
+        sites.west.set_clock(_HOUR)
         sites.west.node.await_log("node.clock_stepped")
         declare(sites.west, "appended", QUORUM)
-        with unittest.mock.patch.dict(os.environ, _environment(sites.west.node)):  # warrenctl runs on that machine.
+        with unittest.mock.patch.dict(os.environ, clock_environment(sites.west.node)):  # warrenctl runs on that machine.
             sites.west.node.ctl("restore", target, "--queue", "q", "--as", "appended", "--append")
             sites.west.node.ctl("restore", target, "--queue", "q", "--as", "copy")
         for queue in ("appended", "copy"):
@@ -139,7 +123,7 @@ class ClockTest(unittest.TestCase):
         node = site.node
         for ahead in (-24 * _HOUR, 0):
             node.stop()
-            _set_clock(site, ahead)
+            site.set_clock(ahead)
             node.start()
         self.expect_all_messages(site)
 

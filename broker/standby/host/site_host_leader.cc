@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 
 #include "broker/messages/message_position.h"
 #include "broker/ports/availability.h"
@@ -192,7 +193,11 @@ void SiteHost::OnTakenOver(const TakingOver& work) {
     site.role = cluster::SiteRole::kActive;
     RecordTakeOver(work, &site);
     const bool is_failover = !site.is_planned && !IsSplitting(site);
-    const queue::Time copied = site.cut ? site.cut->time : queue::Time();
+    // Links compare it with the times in streams of other clusters.
+    const absl::Time wall = site.cut
+                                ? context_.shard->WallTimeOf(raft::LogTime(site.cut->time.value()))
+                                : absl::UnixEpoch();
+    const queue::Time copied(static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMicros(wall), 0)));
     if (IsSplitting(site)) site = *EndPairing(std::move(site));
     site.version = context_.site().version + 1;
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
