@@ -131,6 +131,8 @@ class SuccessorTest(ShovelTest):
             return [row["name"] for row in self.home.rows("list_global_parameters") if re.search("link_position_(?!loss)", row["name"])]
 
         run_in("old")
+        second = int(time.time())  # A restore tells the two shovels apart by the seconds of their starts.
+        await_that(lambda: int(time.time()) > second, "the next second has begun")
         backup = self.home.folder / "backup"
         await_that(lambda: "offset" in self.home.ctl("list_global_parameters"), "the position is stored")
         self.home.ctl("backup", backup)
