@@ -50,6 +50,12 @@ void StreamPosition::Losses::Add(int64_t start) {
   for (Source& each : sources) each.is_trusted = false;
 }
 
+void StreamPosition::Losses::Remember(const Source& source) {
+  std::erase_if(sources, [&source](const Source& each) { return each.stream == source.stream; });
+  if (sources.size() >= kSourcesMax) sources.erase(sources.begin());
+  sources.push_back(source);
+}
+
 StreamPosition::Losses::Source StreamPosition::Losses::Find(uint64_t stream) const {
   const auto found = std::ranges::find(sources, stream, &Source::stream);
   return found == sources.end() ? Source{.stream = stream} : *found;
@@ -67,6 +73,17 @@ bool StreamPosition::empty() const {
                          .losses = state_.losses};
 }
 
+StreamPosition::Losses StreamPosition::LossesAfterLeaving() const {
+  State last = state();
+  if (last.depends_on_time && last.read_until) {
+    Losses::Source source = last.losses.Find(last.stream);
+    source.read_until = last.read_until;
+    source.forgotten = last.known ? NextOffset(*last.known) : last.forgotten;
+    last.losses.Remember(source);
+  }
+  return last.losses;
+}
+
 void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
   const amqp::Value start = StartOf(offset);
   const uint64_t hash = HashOf(stream, offset);
@@ -74,7 +91,7 @@ void StreamPosition::Begin(std::string_view stream, const amqp::Value* offset) {
                                                : State{.stream = hash,
                                                        .period = state_.period,
                                                        .shares_identity = state_.shares_identity,
-                                                       .losses = state_.losses});
+                                                       .losses = LossesAfterLeaving()});
   start_ = start;
   state_.depends_on_time = DependsOnTime(start);
 }
@@ -106,13 +123,10 @@ void StreamPosition::OnConsuming(absl::Time now) {
   if (!HasBegun()) {
     state_.read_until = absl::ToUnixSeconds(now) - kClockDifferenceMaxSeconds;
     // The lost site may have this link too.
-    if (state_.losses.Concern(state_.stream)) state_.shares_identity = true;
+    if (state_.losses.since) state_.shares_identity = true;
   }
-  if (!state_.losses.since && state_.period == 0) return;
-  std::vector<Losses::Source>& sources = state_.losses.sources;
-  std::erase_if(sources, [this](const auto& each) { return each.stream == state_.stream; });
-  if (sources.size() >= Losses::kSourcesMax) sources.erase(sources.begin());
-  sources.push_back({.stream = state_.stream, .period = state_.period, .is_trusted = true});
+  if (state_.losses.since || state_.period != 0)
+    state_.losses.Remember({.stream = state_.stream, .period = state_.period, .is_trusted = true});
 }
 
 StreamPosition::Finding StreamPosition::Check(const Message& delivered) const {
@@ -142,7 +156,9 @@ void StreamPosition::OnDelivered(uint64_t tag, const Message& delivered, absl::T
 void StreamPosition::OnOtherLogin(bool has_same_server) {
   if (!has_same_server && !state_.depends_on_time) ForgetOffsets();  // A new start skips nothing.
   state_.is_elsewhere = state_.is_elsewhere || !has_same_server;
-  state_.is_rewound = state_.is_rewound || state_.known.has_value();
+  // Other servers may have a position from the lost time.
+  const bool is_doubtful = !has_same_server && state_.losses.since.has_value();
+  state_.is_rewound = state_.is_rewound || state_.known.has_value() || is_doubtful;
 }
 
 std::optional<amqp::Value> StreamPosition::FindStartAtWarren() const {
@@ -157,8 +173,12 @@ StreamPosition::LatestStart StreamPosition::FindLatestStart(uint64_t stream) con
   if (const auto lost = state_.losses.since; lost && state_.losses.Concern(stream) && !HasBegun()) {
     if (!DependsOnTime(start_)) return {.offset = start_};
     const int64_t first = FindTimeOfStart(absl::FromUnixSeconds(*lost));
-    return {.time = TimeValue(std::min(first, state_.since.value_or(first)) -
-                              kClockDifferenceMaxSeconds)};
+    // If the link has read this stream before, it would have continued where it has left it.
+    const Losses::Source left = state_.losses.Find(stream);
+    if (left.forgotten) latest.offset = amqp::Value(*left.forgotten);
+    const int64_t time = std::min(first, state_.since.value_or(first)) - kClockDifferenceMaxSeconds;
+    latest.time = TimeValue(std::min(time, left.read_until.value_or(time)));
+    return latest;
   }
   if (!state_.may_be_restored && !state_.shares_identity) return latest;
   if (state_.read_until) latest.time = TimeValue(*state_.read_until);

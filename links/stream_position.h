@@ -42,12 +42,16 @@ class StreamPosition {
       uint64_t stream = 0;
       uint64_t period = 0;
       bool is_trusted = false;  // It has had a consumer since the latest loss.
+      // Where the link has left it, if its start depends on time. Like the fields of State.
+      std::optional<int64_t> read_until{};
+      std::optional<int64_t> forgotten{};
       friend bool operator==(const Source&, const Source&) = default;
     };
     static constexpr size_t kSourcesMax = 8;
     std::vector<Source> sources{};  // The latest one is last.
 
     void Add(int64_t start);
+    void Remember(const Source& source);
     // Returns an untrusted one with the period 0 if the link does not remember it.
     Source Find(uint64_t stream) const;
     // Returns whether the source's position may be from the lost time.
@@ -83,6 +87,8 @@ class StreamPosition {
   explicit StreamPosition(State state) : state_(std::move(state)) {}
   State state() const;
   bool empty() const;
+  // Returns what the link keeps when it gets another stream or offset, or is deleted.
+  Losses LossesAfterLeaving() const;
 
   // Call for each attempt, with the x-stream-offset of the link's definition, if it has one. With
   // another stream or offset, the link has no position.

@@ -48,6 +48,12 @@ std::optional<uint64_t> UnsignedOf(const boost::json::value* value) {
   return static_cast<uint64_t>(value->get_int64());
 }
 
+std::optional<int64_t> NumberOf(const boost::json::value* value) {
+  const std::optional<uint64_t> found = UnsignedOf(value);
+  if (!found || *found >= INT64_MAX) return std::nullopt;
+  return static_cast<int64_t>(*found);
+}
+
 int64_t OffsetOf(const StreamPosition::State& state) {
   return state.known ? state.known->offset : -1;
 }
@@ -75,7 +81,9 @@ std::vector<StreamPosition::Losses::Source> DecodeSources(const boost::json::val
     if (fields == nullptr || sources.size() == StreamPosition::Losses::kSourcesMax) continue;
     sources.push_back({.stream = UnsignedOf(fields->if_contains("stream")).value_or(0),
                        .period = UnsignedOf(fields->if_contains("period")).value_or(0),
-                       .is_trusted = fields->contains("is_trusted")});
+                       .is_trusted = fields->contains("is_trusted"),
+                       .read_until = NumberOf(fields->if_contains("read_until")),
+                       .forgotten = NumberOf(fields->if_contains("forgotten"))});
   }
   return sources;
 }
@@ -155,6 +163,8 @@ std::string StoredPositions::Encode(const Record& record) {
   for (const StreamPosition::Losses::Source& each : state.losses.sources) {
     boost::json::object source{{"stream", each.stream}, {"period", each.period}};
     if (each.is_trusted) source["is_trusted"] = true;
+    if (each.read_until) source["read_until"] = std::max<int64_t>(*each.read_until, 0);
+    if (each.forgotten) source["forgotten"] = *each.forgotten;
     sources.emplace_back(std::move(source));
   }
   if (!sources.empty()) fields["sources"] = std::move(sources);
@@ -178,11 +188,7 @@ std::optional<StoredPositions::Record> StoredPositions::Decode(const std::string
   const auto hash = [&fields](const char* name) {
     return UnsignedOf(fields.if_contains(name)).value_or(0);
   };
-  const auto number = [&fields](const char* name) -> std::optional<int64_t> {
-    const std::optional<uint64_t> found = UnsignedOf(fields.if_contains(name));
-    if (!found || *found >= INT64_MAX) return std::nullopt;
-    return static_cast<int64_t>(*found);
-  };
+  const auto number = [&fields](const char* name) { return NumberOf(fields.if_contains(name)); };
   Record record{.life = hash("life"),
                 .revision = static_cast<uint64_t>(number("revision").value_or(0)),
                 .history = hash("history"),
@@ -331,7 +337,7 @@ void StoredPositions::NoteDeletions(const std::map<std::string, Record>& records
     const StreamPosition::State last = position.state();
     StreamPosition::State kept{.stream = last.stream,
                                .period = last.period,
-                               .losses = AddLosses(record.vhost, last.losses)};
+                               .losses = AddLosses(record.vhost, position.LossesAfterLeaving())};
     if (kept.losses.Concern(last.stream) && last.read_until) {  // It limits the source's position.
       kept.depends_on_time = last.depends_on_time;
       kept.read_until = last.read_until;
@@ -406,9 +412,11 @@ const StoredPositions::Record* StoredPositions::FindInherited(const LinkSpec& sp
 StreamPosition StoredPositions::StartAfter(const LinkSpec& spec, const Record* earlier) const {
   if (spec.stream == 0) return {};
   const StreamPosition::State last = earlier == nullptr ? StreamPosition::State() : earlier->state;
-  StreamPosition::State state{.period = last.period,
-                              .losses = AddLosses(VhostOfLink(spec), last.losses)};
-  if (last.stream == spec.stream && last.read_until && state.losses == last.losses) state = last;
+  StreamPosition::State state{
+      .period = last.period,
+      .losses = AddLosses(VhostOfLink(spec), StreamPosition(last).LossesAfterLeaving())};
+  if (last.stream == spec.stream && last.read_until && state.losses.seen == last.losses.seen)
+    state = last;
   if (state.losses.since) state.period = state.losses.Find(spec.stream).period;
   return StreamPosition(std::move(state));
 }
@@ -453,7 +461,8 @@ StreamPosition StoredPositions::Load(const LinkSpec& spec) const {
   return position;
 }
 
-void StoredPositions::Note(const LinkSpec& spec, StreamPosition::State state, Moment moment) {
+void StoredPositions::Note(const LinkSpec& spec, const StreamPosition::State& state,
+                           Moment moment) {
   if (!births_ || (state.stream == 0 && moment == Moment::kRunning)) return;
   const std::string name = NameOf(spec);
   if (moment == Moment::kStopped && !running_.contains(name)) return;
@@ -463,9 +472,6 @@ void StoredPositions::Note(const LinkSpec& spec, StreamPosition::State state, Mo
   if (state.stream == 0 || moment == Moment::kStarted || link == births_->end() ||
       link->second > spec.birth)
     return;
-  // A restore takes nothing from a link that runs through it.
-  if (!losses_.empty() && state.read_until)
-    state.losses.seen = AddLosses(VhostOfLink(spec), state.losses).seen;
   const Record* const latest = FindLatest(name);
   const uint64_t family = broker::StableHash(spec.family);
   if (latest == nullptr || latest->state != state || latest->epoch != epoch_ ||

@@ -48,7 +48,7 @@ class StoredPositions {
   // Returns the position for a link that starts on this node.
   StreamPosition Load(const LinkSpec& spec) const;
   enum class Moment : uint8_t { kStarted, kRunning, kStopped };
-  void Note(const LinkSpec& spec, StreamPosition::State state, Moment moment);
+  void Note(const LinkSpec& spec, const StreamPosition::State& state, Moment moment);
   // Another node may run the links now, so the positions on this one may be obsolete.
   void OnLeaseLost();
   // Returns whether the link must start again, because a restore has added an earlier position.

@@ -1,6 +1,7 @@
 """Shovels from streams, in a cluster that a failover or a restore has returned to an earlier time."""
 
 import re
+import time
 
 from tests.harness import runner
 from tests.harness.sites import Sites
@@ -8,6 +9,13 @@ from tests.harness.waiting import await_that
 from tests.links.clusters import one_node
 from tests.links.shovels import LAST, ShovelTest
 from tests.links.successors import static_shovel
+
+
+def _await_no_positions(node):
+    """The notes of deleted shovels remain."""
+    def positions():
+        return [row["name"] for row in node.rows("list_global_parameters") if re.search("link_position_.*_0$", row["name"])]
+    await_that(lambda: not positions(), positions)
 
 
 class FirstConsumerTest(ShovelTest):
@@ -99,7 +107,7 @@ class FirstConsumerTest(ShovelTest):
             for name in self.OFFSETS:
                 self.home.ctl("clear_parameter", "shovel", name)
                 self.home.ctl("delete_queue", name)
-            await_that(lambda: "read_until" not in self.home.ctl("list_global_parameters"), "the positions are deleted")
+            _await_no_positions(self.home)
             self.home.ctl("restore", backup, *options)
             self.check_that_they_repeat(self.OFFSETS)
             self.await_positions(end, len(self.OFFSETS))
@@ -191,9 +199,56 @@ class AfterLossTest(ShovelTest):
         self.start("s", stream="other")
         self.send("other", b"lost")
         self.delete("s")
-        await_that(lambda: "read_until" not in self.home.ctl("list_global_parameters"), "the position is deleted")
+        _await_no_positions(self.home)
         self.home.ctl("restore", self.home.folder / "backup")
         self.start("s")
+        self.start("s", stream="other")
+        self.send("other", LAST)
+        self.assertEqual(self.bodies(self.home, "s"), [b"lost"])
+
+    def test_a_lost_edit_of_the_server_skips_nothing_if_it_is_made_again(self):
+        self.begin(one_node(self.enterContext, "near"))
+        first, second = self.far, one_node(self.enterContext, "second")
+        self.queue(second.default_client, "stream", queue_type="stream")
+        self.start("s")
+        self.home.ctl("backup", self.home.folder / "backup")
+
+        def move(server, *bodies):
+            self.far = server
+            self.start("s")
+            self.publish(server, "stream", [*bodies, LAST])
+            return self.bodies(self.home, "s")
+
+        self.assertEqual(move(second, b"lost"), [b"lost"])
+        self.delete("s")
+        _await_no_positions(self.home)
+        self.home.ctl("restore", self.home.folder / "backup")
+        self.assertEqual(move(first), [])
+        self.assertEqual(move(second), [b"lost"])
+
+    def test_a_lost_return_to_an_earlier_stream_skips_none_of_its_backlog(self):
+        sites = self.enterContext(Sites(1, 1))
+        self.begin(sites.east.node)
+        self.start("s", "next")
+        self.send("stream", LAST)
+        self.assertEqual(self.bodies(self.home, "s"), [])
+        self.start("s", "next", "other")
+        self.send("stream", b"backlog", readers=0)
+        time.sleep(7)  # Links allow for clocks that differ by five seconds.
+        self.lose(sites, lambda: (self.start("s", "next"), self.send("stream", b"lost")))
+        self.start("s", "next")
+        self.send("stream", LAST)
+        self.assertEqual(self.bodies(self.home, "s"), [b"backlog", b"lost"])
+
+    def test_an_edit_after_a_restore_of_its_destination_skips_nothing(self):
+        self.begin(one_node(self.enterContext, "near"))
+        self.start("s")
+        self.home.ctl("backup", self.home.folder / "backup")
+        self.start("s", stream="other")
+        self.send("other", b"lost")
+        self.start("s")
+        self.home.ctl("delete_queue", "s")
+        self.home.ctl("restore", self.home.folder / "backup", "--append")
         self.start("s", stream="other")
         self.send("other", LAST)
         self.assertEqual(self.bodies(self.home, "s"), [b"lost"])
@@ -202,6 +257,8 @@ class AfterLossTest(ShovelTest):
         sites = self.enterContext(Sites(1, 1))
         self.begin(lost := sites.east.node)
         self.lose(sites, lambda: self.start("s"))
+        self.start("s")
+        self.delete("s")
         self.start("s")
         self.pause("s")
         self.home.group.freeze()  # After a restart, it would distrust its source anyway.
