@@ -10,7 +10,7 @@ warren_library(
     host/site_host_leader.cc standby_lag.cc
   DEPS
     warren::broker_catalog warren::broker_copies warren::broker_queues warren::catalog warren::standby absl::btree
-    warren::broker_message warren::stream absl::flat_hash_map
+    warren::broker_message warren::parameters warren::stream absl::flat_hash_map
     absl::flat_hash_set absl::status absl::statusor absl::strings absl::time)
 
 warren_test(

@@ -1,7 +1,7 @@
 warren_library(
   NAME parameters
   COLD
-  SOURCES component.cc configured_shovel.cc json_text.cc link_control.cc parameter_reader.cc shovel.cc upstream.cc
+  SOURCES component.cc configured_shovel.cc json_text.cc link_control.cc link_position.cc parameter_reader.cc shovel.cc upstream.cc
   DEPS
     warren::amqp warren::amqp10 warren::base warren::catalog absl::status absl::statusor absl::strings Boost::json)
 

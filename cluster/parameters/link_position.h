@@ -11,6 +11,7 @@
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/records/command.h"
 #include "cluster/catalog/records/federation_name.h"
+#include "cluster/catalog/state.h"
 #include "queue/types.h"
 
 namespace warren::cluster {
@@ -30,5 +31,9 @@ inline PutGlobalParameter RecordOfLoss(const std::optional<std::string>& vhost, 
            absl::StrCat(R"({"since":)", since.value() / 1'000'000, R"(,"recorded":)", now.value(),
                         "}")}};
 }
+
+// Links that have not run since an earlier loss still need its time. So a RecordOfLoss() keeps that
+// of the record which it replaces, if that is at most a week earlier.
+PutGlobalParameter JoinWithEarlierLoss(PutGlobalParameter loss, const State& state);
 
 }  // namespace warren::cluster

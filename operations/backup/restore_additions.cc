@@ -393,13 +393,13 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
 }
 
 // Removes the record of the loss from `wanted`. Unlike other steps, it replaces an earlier record.
-std::optional<cluster::Step> TakeLoss(std::vector<cluster::Step>* wanted) {
+std::optional<cluster::PutGlobalParameter> TakeLoss(std::vector<cluster::Step>* wanted) {
   const auto found = std::ranges::find_if(*wanted, [](const cluster::Step& step) {
     const auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
     return put != nullptr && cluster::IsLoss(put->parameter.name);
   });
   if (found == wanted->end()) return std::nullopt;
-  cluster::Step loss = std::move(*found);
+  auto loss = std::get<cluster::PutGlobalParameter>(std::move(*found));
   wanted->erase(found);
   return loss;
 }
@@ -448,7 +448,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   const bool replaces =
       scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
   const std::vector<std::string> advice = AdviseOnLinks(state, &wanted);
-  const std::optional<cluster::Step> loss = TakeLoss(&wanted);
+  const std::optional<cluster::PutGlobalParameter> loss = TakeLoss(&wanted);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);
@@ -492,7 +492,7 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
     return std::holds_alternative<cluster::PutGlobalParameter>(step);
   };
   if (loss && !std::ranges::all_of(additions.steps, is_global))
-    additions.steps.insert(additions.steps.begin(), *loss);
+    additions.steps.emplace(additions.steps.begin(), cluster::JoinWithEarlierLoss(*loss, state));
   for (const auto& [vhost, name] : graph.WithConnected(additions.deferred))
     additions.routes.insert({vhost, AwaitedKind::kExchange, name});
   return additions;

@@ -240,6 +240,16 @@ class AfterLossTest(ShovelTest):
         self.send("stream", LAST)
         self.assertEqual(self.bodies(self.home, "s"), [b"backlog", b"lost"])
 
+    def test_a_restore_after_a_failover_does_not_hide_its_lost_time(self):
+        sites = self.enterContext(Sites(1, 1))
+        self.begin(sites.east.node)
+        self.lose(sites, lambda: (self.start("s", "next"), self.send("stream", b"lost")))
+        time.sleep(7)  # Links allow for clocks that differ by five seconds.
+        self.restore_another_queue()
+        self.start("s", "next")
+        self.send("stream", LAST)
+        self.assertEqual(self.bodies(self.home, "s"), [b"lost"])
+
     def test_an_edit_after_a_restore_of_its_destination_skips_nothing(self):
         self.begin(one_node(self.enterContext, "near"))
         self.start("s")

@@ -202,8 +202,9 @@ void SiteHost::OnTakenOver(const TakingOver& work) {
     site.version = context_.site().version + 1;
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
     if (is_failover) {
-      batch.steps.emplace_back(
-          cluster::RecordOfLoss(std::nullopt, copied, queue::Time(context_.Now().value())));
+      batch.steps.emplace_back(cluster::JoinWithEarlierLoss(
+          cluster::RecordOfLoss(std::nullopt, copied, queue::Time(context_.Now().value())),
+          context_.state()));
     }
     // The queues know the other site's producers, whose names contain its groups. Links look for
     // the last word.
