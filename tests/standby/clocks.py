@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import pathlib
 import struct
 import time
 import unittest
