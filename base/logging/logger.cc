@@ -54,7 +54,7 @@ void LogPipeline::ReportHeldBack() {
   static constexpr LogName kEvent = "log.repetitions_dropped";
   for (const auto& [event, count] : limiter_.TakeHeldBack()) {
     std::string line(kEvent.text());
-    LogField("event", event).AppendTo(&line);
+    LogField("of", event).AppendTo(&line);
     LogField("held_back", count).AppendTo(&line);
     sink_->Write({.time = clock_->WallNow(),
                   .level = LogLevel::kWarning,

@@ -144,7 +144,7 @@ TEST_F(LoggingTest, SuppressedEventsAreReportedWithoutANewOne) {
   sink_.Take();
   pipeline_.ReportHeldBack();
   EXPECT_THAT(sink_.Take(),
-              ElementsAre("warning log.repetitions_dropped event=disk.failed held_back=2"));
+              ElementsAre("warning log.repetitions_dropped of=disk.failed held_back=2"));
   pipeline_.ReportHeldBack();
   EXPECT_THAT(sink_.Take(), IsEmpty());
 }
