@@ -8,7 +8,7 @@ from tests.harness.programs import Missing
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links.clusters import WITH_RABBITMQ, one_node, start_rabbitmq
-from tests.links.migration import queue
+from tests.links.migration import USER, queue
 from tests.links.moves import MoveTest
 
 TTL_MS = 59_000  # Less than a minute, so the old link waits for the next one.
@@ -157,7 +157,10 @@ class RabbitMqTest(HandoverTest):
         self.publish(200)
         for _ in range(2):
             await_that(lambda: "refuses" in self.errors(), lambda: f"a message is refused: {self.errors()}", 30)
-            self.old.ctl("close_all_connections", "test")
+            starts = self.new.log().count("link.running")
+            # On a busy machine, rabbitmqctl can take so long that the messages expire.
+            self.api("DELETE", f"connections/username/{USER}")
+            await_that(lambda: self.new.log().count("link.running") > starts, "the link has connected again")
         self.take_all()
 
     def test_a_link_that_returns_to_its_node_during_an_alarm(self):
