@@ -6,6 +6,7 @@ import collections
 import contextlib
 import itertools
 import json
+import math
 import pathlib
 import time
 
@@ -218,16 +219,27 @@ class Traffic:
         await asyncio.wait([self._tasks[each] for each in self._publishers], timeout=10)
         backlog = clients.Consumer(nodes, 0, self.ledger, list(self._queues)[-1])
         self._start(backlog)
-
-        def is_empty():
-            rows = {row["name"]: row.get("messages") for row in nodes[0].ctl("list_queues", "name", "messages") or []}
-            return all(rows.get(queue) == 0 for queue in self._queues)
-
-        await await_that(is_empty, "the consumers have emptied all queues", every=0.2)
+        await self._await_empty_queues()
         backlog.stops = True
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(self._tasks[backlog], 10)
         return [name for queue, name in self.ledger.repeated if queue == list(self._queues)[-1]]
+
+    async def _await_empty_queues(self):
+        """The backlog grows with the length of the run, so this fails only if the queues stop shrinking."""
+        lengths, least = {}, math.inf
+
+        def has_shrunk():
+            nonlocal least
+            rows = {row["name"]: row.get("messages") for row in self._pair.active[0].ctl("list_queues", "name", "messages") or []}
+            lengths.update({queue: rows.get(queue) for queue in self._queues})
+            if not all(isinstance(length, int) for length in lengths.values()) or sum(lengths.values()) >= least:
+                return False
+            least = sum(lengths.values())
+            return True
+
+        while least > 0:
+            await await_that(has_shrunk, lambda: f"the consumers take further messages of {lengths}", every=0.2)
 
 
 class Devices:
