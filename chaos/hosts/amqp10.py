@@ -11,7 +11,6 @@ from tests.harness import amqp10 as wire
 
 _SENDER, _RECEIVER = 0, 1  # Handles.
 _WINDOW = 20
-_DRAIN_SECONDS_MAX = 30  # Longer than any fault of the scenarios.
 
 
 class Session(asyncio.Protocol):
@@ -191,6 +190,8 @@ class Consumer(_Worker):
 
     It lowers its credit only if it `is_alone`. Otherwise the queue would give older messages to the other consumers."""
 
+    drain_seconds_max = 30  # Must be longer than any fault: a queue without a leader cannot say that it is empty.
+
     def __init__(self, nodes, first, ledger, queue, credit, is_alone=False, fault="credit"):
         super().__init__(nodes, first)
         self._ledger, self._queue, self._credit, self._is_alone, self._fault = ledger, queue, credit, is_alone, fault
@@ -208,12 +209,12 @@ class Consumer(_Worker):
         while not self.stops:
             least = 0 if self._is_alone else channel.credit()
             channel.set_credit(random.randint(least, self._credit), drains=random.randrange(3) == 0)
-            deadline = time.monotonic() + _DRAIN_SECONDS_MAX
+            deadline = time.monotonic() + self.drain_seconds_max
             while True:
                 await asyncio.sleep(0.02)
                 channel.check()
                 if not channel.is_draining:
                     break
                 if time.monotonic() > deadline:
-                    self._ledger.fault(self._fault, f"a drain of '{self._queue}' has no answer after {_DRAIN_SECONDS_MAX} s")
+                    self._ledger.fault(self._fault, f"a drain of '{self._queue}' has no answer after {self.drain_seconds_max} s")
                     raise Lost("no answer to a drain")

@@ -263,7 +263,7 @@ class Applications:
                                            flow, rejected))
             if flow.consumers and flow.protocol == "amqp10":
                 consumers.append(amqp10.Consumer(sites, number, self._ledger, flow.queue, _PREFETCHES[-1], fault="unexpected"))
-                consumers[-1].vhost = VHOST
+                consumers[-1].vhost, consumers[-1].drain_seconds_max = VHOST, _READS_WITHIN
             if flow.protocol == "mqtt":
                 consumers.append(_MqttConsumer(sites, number, self._ledger, flow))
             if not flow.consumers and flow.protocol != "stream":
