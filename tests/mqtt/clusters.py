@@ -3,6 +3,7 @@
 import concurrent.futures
 import itertools
 import select
+import shutil
 import tempfile
 import threading
 import time
@@ -324,6 +325,23 @@ class TwoSites(MqttTest):
         sites.switchover()
         self.connect(sites.west.node).publish("t", b"new", 2)
         self.assertEqual(self.connect(sites.west.node, "device", **STORED).next().type, "PUBREL")
+
+    def test_a_restored_directory_does_not_spoil_later_backups(self):
+        sites = Sites(settings=QUORUM, paired=False)
+        with_mqtt(*sites.nodes)
+        east = self.enterContext(sites).east.node
+        self.subscriber(east, "t", "device", 2, **STORED).disconnect()
+        east.stop()
+        saved = shutil.copytree(east.data, east.folder / "saved", ignore=shutil.ignore_patterns("*.sock"))
+        shutil.rmtree(east.data)
+        saved.rename(east.data)
+        east.start()
+        east.await_log("node.may_be_restored")
+        target = east.folder / "backup"
+        east.ctl("backup", target)
+        east.ctl("verify_backup", target)
+        sites.west.node.ctl("restore", target)
+        self.assertEqual([row["client_id"] for row in sites.west.node.rows("list_mqtt_sessions")], ["device"])
 
     def test_sessions_survive_a_switchover_and_its_return(self):
         sites = Sites(settings=QUORUM)

@@ -123,6 +123,7 @@ std::string OwnUserMarkIn(const State& state) {
 }
 
 // A promoted standby must continue to refuse the messages for which a restore has no queues yet.
+// The name of broker::kRestoreSaltParameter matches too, so it is copied; its value is no record.
 bool IsRestoreRecord(const std::string& name) {
   return name.starts_with(kRestoreParameterPrefix) && !name.starts_with(kCatchUpParameterPrefix);
 }
@@ -495,8 +496,9 @@ bool WasDeclaredEmpty(const Queue& queue) {
 
 bool HasUnfinishedRestore(const State& copied) {
   const auto& all = copied.global_parameters();
-  return std::any_of(all.begin(), all.end(),
-                     [](const auto& each) { return IsRestoreRecord(each.first); });
+  return std::any_of(all.begin(), all.end(), [](const auto& each) {
+    return IsRestoreRecord(each.first) && ReadUnfinishedRestore(*each.second);
+  });
 }
 
 bool IsWanted(const Queue& copy, const State& wanted) {
