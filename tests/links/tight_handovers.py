@@ -47,6 +47,9 @@ class HandoverTest(MoveTest):
     def errors(self):
         return str(self.new.rows("federation_status", "error"))
 
+    def connections(self):
+        return {row["name"] for row in self.api("GET", f"connections/username/{USER}")}
+
     def take_all(self):
         """A message that had no confirm when its link ended arrives twice."""
         seen = set(self.numbers)
@@ -157,10 +160,10 @@ class RabbitMqTest(HandoverTest):
         self.publish(200)
         for _ in range(2):
             await_that(lambda: "refuses" in self.errors(), lambda: f"a message is refused: {self.errors()}", 30)
-            starts = self.new.log().count("link.running")
+            before = self.connections()
             # On a busy machine, rabbitmqctl can take so long that the messages expire.
             self.api("DELETE", f"connections/username/{USER}")
-            await_that(lambda: self.new.log().count("link.running") > starts, "the link has connected again")
+            await_that(lambda: self.connections() - before, "the link has connected again")
         self.take_all()
 
     def test_a_link_that_returns_to_its_node_during_an_alarm(self):
