@@ -367,6 +367,10 @@ class Node(Member):
             folder.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(self._log, folder / f"{self.name}.log")
 
+    def count_starts(self):
+        """Counts the processes that have opened the data directory."""
+        return self._log.read_text(errors="replace").count('"event":"node.started"')
+
     def last_words(self):
         """Returns the last warnings and errors of the node's log, and its last lines."""
         if not self._log.exists():

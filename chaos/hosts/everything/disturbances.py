@@ -317,9 +317,14 @@ def restored_directories(operator):
     restart(Node.save_data)
     operator.pause(5, 10)
     with _losing(operator, site, _only_on(operator, nodes), has_all_definitions=len(nodes) == 1):
+        starts = nodes[0].count_starts()
         restart(Node.restore_data)
         operator.pause()
-        if len(nodes) == 1:  # The others refuse it, and advise this.
+        if len(nodes) == 1:  # The others refuse it, and advise a restart. That only helps after it has started.
+            for _ in range(_QUESTIONS):
+                if nodes[0].count_starts() > starts:
+                    break
+                operator.sleep(1)
             restart(lambda _: None)
 
 
