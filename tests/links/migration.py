@@ -314,6 +314,27 @@ class WarrenTest(MigrationTest):
         await_that(lambda: self.new.rows("shovel_status", "state") == [{"state": "paused"}], "the shovel is paused")
         self.migrate("abort")
 
+    def test_back_returns_although_a_shovel_keeps_bringing_messages(self):
+        far = self.start_node("far")
+        with contextlib.closing(far.client()) as client:
+            self.queue(client, "outbox")
+        self.fill(far, "outbox", [b"order"] * 5000)
+        self.new.ctl("set_parameter", "shovel", "steady", json.dumps({**SHOVEL["value"], "src-uri": far.uri, "rate-limit": 200}))
+        await_that(lambda: self.new.rows("shovel_status", "state") == [{"state": "running"}], "the shovel runs")
+        self.assertIn("shovel 'steady' in vhost '/' brings more", self.migrate("back").stdout)
+
+    def test_back_returns_although_a_shovel_brings_messages_from_a_vhost_that_stays(self):
+        self.new.ctl("add_vhost", "moving")
+        self.new.ctl("set_permissions", "-p", "moving", USER, ".*", ".*", ".*")
+        with contextlib.closing(self.new.client()) as client:
+            self.queue(client, "outbox")
+        self.fill(self.new, "outbox", [b"order"] * 5000)
+        self.new.ctl("set_parameter", "shovel", "steady",
+                     json.dumps({**SHOVEL["value"], "dest-uri": "amqp:///moving", "rate-limit": 200}))
+        await_that(lambda: self.new.rows("shovel_status", "state") == [{"state": "running"}], "the shovel runs")
+        self.assertIn("shovel 'steady' in vhost '/' brings more", self.migrate("back", "--vhost", "moving").stdout)
+        self.assertIn("would go on bringing messages", self.migrate("finish", code=69).stderr)
+
     def test_streams_stay_empty_without_the_stream_protocol(self):
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.fill(self.old, "log", [b"old"])

@@ -18,6 +18,7 @@
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/steps/back_definitions.h"
 #include "cli/migration/steps/continuity.h"
+#include "cli/migration/steps/link_backlogs.h"
 #include "cli/migration/steps/proof.h"
 #include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"
@@ -102,16 +103,27 @@ void CheckMovedMessages(const OldCluster& rabbit, const json::value& definitions
                 "then 1, and its exchange is warren-migration.QUEUE");
 }
 
-// Without clients, nobody here needs the messages. But only this cluster keeps a queue from
-// expiring.
-absl::Status ReturnMessagesIfUnused(const Migration& migration) {
-  if (!RequireNoClients(migration).ok()) return absl::OkStatus();
+// Only this cluster keeps a queue from expiring, and the queues of a link may never become empty.
+// Returns an empty text if all messages can move at once.
+absl::StatusOr<std::string> WhyMessagesWait(const Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
   for (const api::Queue& queue : queues) {
-    if (!CanExpire(queue) || (queue.has_messages() && queue.messages() == 0)) continue;
+    if (CanExpire(queue) && (!queue.has_messages() || queue.messages() > 0))
+      return Describe("queue", queue.vhost(), queue.name()) + " could expire there";
+  }
+  WARREN_ASSIGN_OR_RETURN(const std::set<Migration::Link> links, ReadInboundLinks(migration));
+  if (links.empty()) return "";
+  const auto& [component, vhost, name] = *links.begin();
+  return Describe(component, vhost, name) + " brings more";
+}
+
+// Without clients, nobody here needs the messages.
+absl::Status ReturnMessagesIfUnused(const Migration& migration) {
+  if (!RequireNoClients(migration).ok()) return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(const std::string why, WhyMessagesWait(migration));
+  if (!why.empty()) {
     migration.call().output().Remark(
-        absl::StrCat("messages wait here for their consumers or for finish, because ",
-                     Describe("queue", queue.vhost(), queue.name()), " could expire there"));
+        "messages wait here for their consumers or for finish, because " + why);
     return absl::OkStatus();
   }
   const absl::Status returned = ReturnMessages(migration);

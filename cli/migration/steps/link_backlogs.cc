@@ -80,37 +80,46 @@ std::string DescribeLink(const Migration::Link& link) {
   return Describe(component, vhost, name);
 }
 
-bool HasHost(const std::string& text) {
+// Returns whether the URI leads to another cluster, or to a vhost that does not migrate.
+bool IsOutside(const Migration::Scope& scope, const std::string& text,
+               const std::string& default_vhost) {
   const auto uri = amqp::ParseUri(text);
-  return uri.ok() && !uri->host.empty();
+  return uri.ok() &&
+         (!uri->host.empty() || !scope.vhosts.contains(uri->vhost.value_or(default_vhost)));
 }
 
 }  // namespace
 
-absl::Status RequireNoOtherInboundLinks(const Migration& migration) {
+absl::StatusOr<std::set<Migration::Link>> ReadInboundLinks(const Migration& migration) {
   const Migration::Scope& scope = migration.scope();
-  std::set<Migration::Link> others;
+  std::set<Migration::Link> links;
   Node& node = migration.call().node();
+  WARREN_RETURN_IF_ERROR(node.Read(
+      &api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(),
+      [&](const api::FederationLink& link) {
+        // The link of a queue fetches only for consumers.
+        if (link.type() == "exchange" && link.status() != "paused" &&
+            IsOutside(scope, link.uri(), link.vhost()) && scope.vhosts.contains(link.vhost()))
+          links.emplace("federation-upstream", link.vhost(), link.upstream());
+      }));
   WARREN_RETURN_IF_ERROR(
-      node.Read(&api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(),
-                [&](const api::FederationLink& link) {
-                  // The link of a queue fetches only for consumers.
-                  if (link.type() == "exchange" && link.status() != "paused" &&
-                      HasHost(link.uri()) && scope.vhosts.contains(link.vhost()))
-                    others.emplace("federation-upstream", link.vhost(), link.upstream());
+      node.Read(&api::ShovelAdmin::Stub::ListShovels, api::ListShovelsRequest(),
+                [&](const api::Shovel& link) {
+                  const auto to = amqp::ParseUri(link.destination());
+                  if (link.state() != "paused" && !link.name().starts_with(kMigrationName) &&
+                      IsOutside(scope, link.source(), "/") && to.ok() && to->host.empty() &&
+                      scope.vhosts.contains(to->vhost.value_or("/")))
+                    links.emplace("shovel", link.vhost(), link.name());
                 }));
-  WARREN_RETURN_IF_ERROR(node.Read(&api::ShovelAdmin::Stub::ListShovels, api::ListShovelsRequest(),
-                                   [&](const api::Shovel& link) {
-                                     const auto to = amqp::ParseUri(link.destination());
-                                     if (link.state() != "paused" &&
-                                         !link.name().starts_with(kMigrationName) &&
-                                         HasHost(link.source()) && to.ok() && to->host.empty() &&
-                                         scope.vhosts.contains(to->vhost.value_or("/")))
-                                       others.emplace("shovel", link.vhost(), link.name());
-                                   }));
+  return links;
+}
+
+absl::Status RequireNoOtherInboundLinks(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::set<Migration::Link> links, ReadInboundLinks(migration));
   std::string obstacles;
-  for (const Migration::Link& link : others) {
-    if (!scope.links.contains(link)) absl::StrAppend(&obstacles, "\n  ", DescribeLink(link));
+  for (const Migration::Link& link : links) {
+    if (!migration.scope().links.contains(link))
+      absl::StrAppend(&obstacles, "\n  ", DescribeLink(link));
   }
   if (obstacles.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -1,7 +1,10 @@
-// Checks of this cluster's shovels and upstreams, for `abort` and for `finish` after `back`.
+// Checks of this cluster's shovels and upstreams, for the way back.
 #pragma once
 
+#include <set>
+
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 #include "cli/migration/migration.h"
 
@@ -13,7 +16,10 @@ namespace warren::cli {
 // give up a backlog.
 absl::Status AwaitLinkBacklogs(const Migration& migration);
 
-// Refuses while a link that the migration will not pause brings messages from another cluster.
+// Returns the links that bring messages from outside the scope, even if nobody consumes them.
+absl::StatusOr<std::set<Migration::Link>> ReadInboundLinks(const Migration& migration);
+
+// Refuses while a link that the migration will not pause brings messages from outside.
 absl::Status RequireNoOtherInboundLinks(const Migration& migration);
 
 }  // namespace warren::cli
