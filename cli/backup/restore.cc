@@ -250,7 +250,7 @@ void Restore::NameRestoredEarlier() {
   const auto is_done = [](const Job& job) { return job.row->result() != "planned"; };
   std::vector<std::string>& texts = std::ranges::all_of(jobs_, is_done) ? obstacles_ : warnings_;
   for (const Job& job : jobs_) {
-    if (!is_done(job)) continue;
+    if (job.row->result() != "restored earlier") continue;
     texts.push_back(NameOfQueue(job.row->vhost(), job.row->name()) +
                     " was restored from this time before, so --append adds nothing; to get its"
                     " messages again, use --as for another name, or delete the queue");
@@ -281,6 +281,13 @@ void Restore::PlanJob(Job job, const RestoreReply& found) {
   const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
   const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
   job.row->set_result(is_done ? "restored earlier" : "planned");
+  // Only the operator knows whether a rejoin has brought the messages back.
+  if (is_done && found.was_not_copied()) {
+    job.row->set_result("not copied");
+    obstacles_.push_back(name +
+                         " was restored at the other site, but the failover has lost its messages."
+                         " Get them from `standby rejoin`, or use --as for another name");
+  }
   if (!is_done) CountExpired(job);
   if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
   if (std::ranges::count(manifest_.doubted, queue.source) > 0) {

@@ -132,12 +132,21 @@ class Restoring {
     } else {
       reply_.set_state(is_own ? RestoreReply::STATE_RESTORED : RestoreReply::STATE_OTHER);
       if (IsLeftByOtherSite(*queue_)) reply_.set_restore("restore of the other site");
+      reply_.set_was_not_copied(is_own && WasTakenOverEmpty(*queue_));
     }
     const queue::QueueConfig& config = queue_->config;
     reply_.set_deduplicates(config.deduplication.has_value());
     reply_.set_stores_chunks(queue_->traits().stores_chunks);
     reply_.set_drops_oldest((config.max_length || config.max_length_bytes) &&
                             config.overflow == queue::Overflow::kDropHead);
+  }
+
+  // A record without a history does not know what was taken over.
+  bool WasTakenOverEmpty(const cluster::Queue& queue) const {
+    const std::shared_ptr<const broker::Topology> topology = broker_.topology();
+    return std::ranges::any_of(topology->site().taken, [&](const cluster::TakenQueue& each) {
+      return each.own == queue.group && each.through == raft::Index() && !each.own_history.empty();
+    });
   }
 
   // Returns whether a restore was filling the queue at the other site when this one was promoted.

@@ -149,6 +149,30 @@ class RestoreTest(_Test):
         self.assertEqual(_outcome(west, "shop", "refund"), "basic.ack")
         self.assertEqual((bodies(west, "orders"), bodies(west, "audit")), ([*confirmed, b"new"], [b"old"]))
 
+    def test_a_promoted_site_names_a_restored_queue_that_it_had_not_copied(self):
+        sites = self.enterContext(Sites(east=3))
+        west, home = sites.west.node, sites.east["east3"]
+        publish(home, "orders", b"old")
+        home.ctl("backup", self.target)
+        home.ctl("delete_queue", "orders")
+        sites.await_copy()
+        west.kill()
+        restore = ("restore", self.target, "--vhost", "/", "--queue", "orders")
+        home.ctl(*restore)
+        sites.east[home.rows("list_queues", "name", "leader")[0]["leader"].removeprefix("warren@")].kill()
+        west.start()
+        await_that(lambda: sites.west.status().get("incomplete_queues"), sites.west.status)
+        sites.east.kill()
+        sites.failover()
+
+        ended = west.attempt(*restore)
+        self.assertEqual(ended.returncode, 69, ended.stdout)
+        self.assertIn("not copied", ended.stdout)
+        self.assertIn("the failover has lost its messages", ended.stderr)
+        west.ctl(*restore, "--as", "again")
+        self.assertEqual((bodies(west, "orders"), bodies(west, "again")), ([], [b"old"]))
+        self.assertIn("restored earlier", west.ctl(*restore, "--as", "again"))
+
     def test_a_standby_and_a_backup_know_of_a_restore_that_is_still_reading(self):
         sites = self.enterContext(Sites())
         self.node, west = sites.east.node, sites.west.node
