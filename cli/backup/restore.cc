@@ -282,11 +282,12 @@ void Restore::PlanJob(Job job, const RestoreReply& found) {
   const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
   job.row->set_result(is_done ? "restored earlier" : "planned");
   // Only the operator knows whether a rejoin has brought the messages back.
-  if (is_done && found.was_not_copied()) {
+  if (is_done && found.was_not_copied() && queue.messages > 0) {
     job.row->set_result("not copied");
-    obstacles_.push_back(name +
-                         " was restored at the other site, but the failover has lost its messages."
-                         " Get them from `standby rejoin`, or use --as for another name");
+    obstacles_.push_back(
+        name +
+        " was restored at the other site, but the failover has lost its messages."
+        " Get them only once: from `standby rejoin`, or with --as for another name");
   }
   if (!is_done) CountExpired(job);
   if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);

@@ -152,14 +152,19 @@ class RestoreTest(_Test):
     def test_a_promoted_site_names_a_restored_queue_that_it_had_not_copied(self):
         sites = self.enterContext(Sites(east=3))
         west, home = sites.west.node, sites.east["east3"]
+        empty = [f"empty-{number}" for number in range(5)]  # Each node gets some.
         publish(home, "orders", b"old")
+        for queue in empty:
+            publish(home, queue)
         home.ctl("backup", self.target)
-        home.ctl("delete_queue", "orders")
+        for queue in ("orders", *empty):
+            home.ctl("delete_queue", queue)
         sites.await_copy()
         west.kill()
-        restore = ("restore", self.target, "--vhost", "/", "--queue", "orders")
+        restore = ("restore", self.target, "--vhost", "/")
         home.ctl(*restore)
-        sites.east[home.rows("list_queues", "name", "leader")[0]["leader"].removeprefix("warren@")].kill()
+        leaders = {row["name"]: row["leader"] for row in home.rows("list_queues", "name", "leader")}
+        sites.east[leaders["orders"].removeprefix("warren@")].kill()
         west.start()
         await_that(lambda: sites.west.status().get("incomplete_queues"), sites.west.status)
         sites.east.kill()
@@ -167,11 +172,13 @@ class RestoreTest(_Test):
 
         ended = west.attempt(*restore)
         self.assertEqual(ended.returncode, 69, ended.stdout)
-        self.assertIn("not copied", ended.stdout)
+        self.assertEqual([line for line in ended.stdout.splitlines() if "not copied" in line],
+                         ["queue 'orders' in vhost '/': 1 messages, not copied"])
         self.assertIn("the failover has lost its messages", ended.stderr)
-        west.ctl(*restore, "--as", "again")
+        restore += ("--queue", "orders", "--as", "again")
+        west.ctl(*restore)
         self.assertEqual((bodies(west, "orders"), bodies(west, "again")), ([], [b"old"]))
-        self.assertIn("restored earlier", west.ctl(*restore, "--as", "again"))
+        self.assertIn("restored earlier", west.ctl(*restore))
 
     def test_a_standby_and_a_backup_know_of_a_restore_that_is_still_reading(self):
         sites = self.enterContext(Sites())
