@@ -199,7 +199,8 @@ class Run:
                 await site.ctl(*words)
         async with orders.publishing():
             with self.step("warrenctl restore"):
-                await site.ctl("restore", target, "--vhost", vhost.name)
+                # Only `size.seconds` judges the speed. The limit of a step is for commands that hang.
+                await site.ctl("restore", target, "--vhost", vhost.name, more_seconds=len(vhost.queues) // 4)
         self.ledgers.append(orders.ledger)
         with self.step("resume the restored links"):
             for command, sources in (("resume_shovel", vhost.shovels), ("resume_upstream", vhost.upstreams)):
