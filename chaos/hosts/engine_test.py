@@ -195,6 +195,14 @@ class NodeTest(unittest.TestCase):
             self.assertEqual([*data.iterdir()], [])
             self.assertEqual([path.name for path in logs.iterdir()], ["control"])
 
+    def test_a_node_that_has_just_started_keeps_its_descriptors_until_it_is_loaded(self):
+        node = nodes.Node.__new__(nodes.Node)
+        program = "import sys, threading; threading.Thread(target=sys.stdin.read).start()"
+        node._process = self.enterContext(subprocess.Popen(
+            ["sh", "-c", 'sleep 0.2; exec "$0" -c "$1"', sys.executable, program], stdin=subprocess.PIPE))
+        with node.without_descriptors():
+            self.assertEqual(len(os.listdir(f"/proc/{node._process.pid}/task")), 2)
+
 
 class LinkTest(unittest.TestCase):
     def test_a_link_that_runs_without_delivering_makes_a_false_claim(self):

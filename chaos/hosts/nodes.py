@@ -236,6 +236,10 @@ class Node(Member):
     def without_descriptors(self):
         """While the block runs, the process gets no new file descriptors. It may stop if its log needs one."""
         pid, self._may_fail = self._process.pid, True
+        # Right after a start, the launchers and the loader need descriptors. Only the node itself has several threads.
+        deadline = time.monotonic() + 5
+        while len(os.listdir(f"/proc/{pid}/task")) == 1 and time.monotonic() < deadline:
+            time.sleep(0.01)
         before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
         used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
         lowest_free = min(set(range(len(used) + 1)) - used)
