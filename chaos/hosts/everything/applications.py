@@ -44,12 +44,19 @@ async def declare(channel, flow):
                       "queue.bind-ok")
 
 
-def declare_all(operator, queues):
+async def _declare_first(channel, flow):
+    """Only the first declaration names the type of a queue whose type the operator changes."""
+    if flow.queue == "moving":
+        await channel.ask("queue.declare", {"queue": "moving", "durable": True, "arguments": QUORUM}, "queue.declare-ok")
+    await declare(channel, flow)
+
+
+def declare_all(operator, queues, were_deleted=False):
     """Declares these flows at the active site, from the thread of a step. Returns whether that has succeeded."""
     async def declare_each(server):
         with contextlib.closing(await connect(server)) as channel:
             for queue in queues:
-                await declare(channel, FLOWS[queue])
+                await (_declare_first if were_deleted else declare)(channel, FLOWS[queue])
         return True
 
     for node in operator.installation.active.nodes:
@@ -249,10 +256,8 @@ class Applications:
     async def start(self):
         sites, remote = self._installation.pair.nodes, self._installation.remote.nodes
         with contextlib.closing(await connect(sites[0].server)) as channel:
-            await channel.ask("queue.declare", {"queue": "moving", "durable": True, "arguments": QUORUM},
-                              "queue.declare-ok")
             for flow in FLOWS.values():
-                await declare(channel, flow)
+                await _declare_first(channel, flow)
         consumers, rejected = self._consumers, set()
         for number, flow in enumerate(FLOWS.values()):
             kind = {"amqp": _Publisher, "stream": _StreamPublisher, "stomp": _StompPublisher,

@@ -12,7 +12,7 @@ EXCEPTIONS = {
     "removed": "The operator has purged or deleted the queue, and the message was published before that had ended.",
     "not copied": "The message was confirmed after the last `standby check`, and all its replicas were lost.",
     "not backed up": "The message was confirmed after the backup began, and its virtual host was deleted.",
-    "unroutable": "The queue has left the cluster with its node, and no client had declared it again.",
+    "unroutable": "The queue was lost with its node or its only replica, and no client had declared it again.",
     "in transit": "A federation link was to bring the message to a queue or a virtual host that was lost.",
     "damaged": "The only replica of the queue was on a damaged disk.",
 }

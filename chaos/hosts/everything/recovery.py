@@ -3,6 +3,7 @@
 import json
 import time
 
+from chaos.hosts.everything import applications
 from chaos.hosts.everything.flows import FLOWS
 from chaos.hosts.everything.installation import ask
 from chaos.hosts.everything.judge import diagnose
@@ -18,12 +19,13 @@ class Recovery:
         self._chores = list(dict.fromkeys(chores))  # (node or None, words)
         self._saved = None  # The folder of a rejoin, until its messages are restored.
         self._served_at = None
+        self._deleted = {}  # Queue -> the excuse for its messages, until it is declared again.
 
     def obstacle(self):
         """Takes the next step. Returns what is still wrong; None if the service is restored."""
         self._installation.start_stopped_nodes()
         found = (self._repair_members() or self._repair_roles() or self._do_chores() or self._await_nodes()
-                 or self._follow_doctor() or self._restore_saved() or self._return_copies())
+                 or self._follow_doctor() or self._declare_deleted() or self._restore_saved() or self._return_copies())
         if found:
             self._served_at = None
         return found or self._await_service()
@@ -102,8 +104,24 @@ class Recovery:
             elif "resume_voting" in finding["next_step"] and self._resume_voting(finding["name"]):
                 pass
             elif "recover_majority" in finding["next_step"] and self._history.gone_back:
-                self._on_active("recover_majority", "--for-good")
+                for row in self._on_active("recover_majority", "--for-good") or ():
+                    if "delete the queue and declare it again" in row["result"]:
+                        self._delete_lost(row["name"])
             return f"`doctor` reports {finding}"
+        return None
+
+    def _delete_lost(self, queue):
+        """Only a queue that may have a single replica can lose all of them. For any other, the round fails."""
+        if queue in FLOWS and not FLOWS[queue].is_replicated and queue not in self._deleted:
+            self._deleted[queue] = self._history.excuse("unroutable", [queue], time.time())
+        if queue in self._deleted:
+            self._on_active("delete_queue", queue)
+
+    def _declare_deleted(self):
+        if self._deleted and not applications.declare_all(self._operator, list(self._deleted), were_deleted=True):
+            return f"these queues cannot be declared again: {list(self._deleted)}"
+        while self._deleted:
+            self._deleted.popitem()[1].end()
         return None
 
     def _resume_voting(self, queue):
