@@ -108,7 +108,7 @@ class Pair:
         await await_that(lambda: all("messages" in copy for copy in self.standby.status().get("set_aside", [{}])),
                          lambda: f"the standby has compared its old copies: {self.standby.status()}",
                          self.standby.wait_max, 0.2)
-        copies = len(self.standby.status()["set_aside"])  # It returns one after the other.
+        copies = len(self.standby.status()["set_aside"])
         returned = await self.standby.ctl("standby", "return", "--all", more_seconds=copies)
         return sum(int(copy["messages"]) for copy in returned)
 

@@ -1,8 +1,11 @@
 #include "cli/commands/standby_losses.h"
 
+#include <algorithm>
+#include <deque>
 #include <set>
 #include <utility>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,6 +20,9 @@ namespace {
 
 using SetAsideCopy = admin::v1::StandbyStatus::SetAsideCopy;
 using StandbyStub = admin::v1::StandbyAdmin::Stub;
+
+// The return of a small copy mostly waits for commits. The active site accepts 16 at once.
+constexpr size_t kCopiesAtOnce = 8;
 
 // An id takes precedence over a name. A name must not span several vhosts.
 absl::Status ChooseByWord(const std::vector<SetAsideCopy>& all, const std::string& word,
@@ -58,28 +64,47 @@ absl::StatusOr<std::vector<SetAsideCopy>> ChooseCopies(Call& call,
   return copies;
 }
 
-// act() returns what it has done, and may update the copy's row.
+// Waits for the end of an action on the copy, and returns what it has done. May update the copy.
+using AwaitFn = absl::AnyInvocable<absl::StatusOr<std::string>(SetAsideCopy&)>;
+
+bool AreOfOneQueue(const SetAsideCopy& a, const SetAsideCopy& b) {
+  return a.name() == b.name() && a.vhost() == b.vhost();
+}
+
+// Acts on several copies at once, but on those of one queue in their order.
 absl::Status ForEachCopy(Call& call, const std::vector<std::string>& words,
-                         absl::FunctionRef<absl::StatusOr<std::string>(SetAsideCopy&)> act) {
+                         absl::FunctionRef<AwaitFn(const SetAsideCopy&)> begin) {
   WARREN_ASSIGN_OR_RETURN(std::vector<SetAsideCopy> copies, ChooseCopies(call, words));
   Output& output = call.output();
   std::vector<std::string> rows;
   std::vector<std::string> failures;
   std::set<std::pair<std::string, std::string>> failed;  // Later copies would change the order.
-  for (SetAsideCopy& copy : copies) {
+  std::deque<std::pair<SetAsideCopy*, AwaitFn>> begun;
+  const auto finish_oldest = [&] {
+    SetAsideCopy& copy = *begun.front().first;
+    const absl::StatusOr<std::string> done = begun.front().second(copy);
+    begun.pop_front();
     const std::string name = absl::StrCat("copy ", copy.id(), " of queue '", copy.name(),
                                           "' in vhost '", copy.vhost(), "': ");
-    absl::StatusOr<std::string> done = absl::AbortedError("an earlier copy comes first");
-    if (!failed.contains({copy.vhost(), copy.name()})) done = act(copy);
     if (!done.ok()) {
       failed.emplace(copy.vhost(), copy.name());
       failures.push_back(absl::StrCat(name, done.status().message()));
-      continue;
+      return;
     }
     output.Remark(name + *done);
     output.Flush();
     AppendJson(copy, &rows.emplace_back());
+  };
+  const auto refuse = [](SetAsideCopy&) {
+    return absl::AbortedError("an earlier copy comes first");
+  };
+  for (SetAsideCopy& copy : copies) {
+    const auto comes_first = [&copy](const auto& each) { return AreOfOneQueue(*each.first, copy); };
+    while (begun.size() == kCopiesAtOnce || std::ranges::any_of(begun, comes_first))
+      finish_oldest();
+    begun.emplace_back(&copy, failed.contains({copy.vhost(), copy.name()}) ? refuse : begin(copy));
   }
+  while (!begun.empty()) finish_oldest();
   if (!output.WritesText()) output.Write(absl::StrCat("[", absl::StrJoin(rows, ","), "]\n"));
   if (copies.empty()) output.Remark("This site has set no copies aside.");
   if (call.Has("dry-run")) output.Remark("dry run: nothing was changed");
@@ -133,27 +158,31 @@ absl::Status SaveAndRejoin(Call& call) {
 
 absl::Status ReturnSetAside(Call& call, const std::vector<std::string>& words) {
   const bool is_dry_run = call.Has("dry-run");
-  return ForEachCopy(call, words, [&](SetAsideCopy& copy) -> absl::StatusOr<std::string> {
+  return ForEachCopy(call, words, [&call, is_dry_run](const SetAsideCopy& chosen) -> AwaitFn {
     admin::v1::SetAsideRequest request;
-    request.set_id(copy.id());
+    request.set_id(chosen.id());
     request.set_force(call.Has("force"));
-    admin::v1::ReturnedCopy reply;
-    WARREN_RETURN_IF_ERROR(call.node().Ask(
-        is_dry_run ? &StandbyStub::PreviewReturnCopy : &StandbyStub::ReturnCopy, request, &reply));
-    copy.set_messages(reply.messages());
-    copy.set_state(reply.is_exact() ? "lacking" : "unknown");
-    if (!reply.is_exact()) {
-      call.output().Warn(
-          absl::StrCat("Warren cannot know which messages of copy ", copy.id(),
-                       " the active site has, or has delivered; --force returns all"));
-    }
-    return absl::StrCat(reply.messages(), " messages ", is_dry_run ? "would be" : "were",
-                        " returned");
+    auto await = call.node().Begin(
+        is_dry_run ? &StandbyStub::PreviewReturnCopy : &StandbyStub::ReturnCopy, request);
+    return [&call, is_dry_run,
+            await = std::move(await)](SetAsideCopy& copy) mutable -> absl::StatusOr<std::string> {
+      WARREN_ASSIGN_OR_RETURN(const admin::v1::ReturnedCopy reply, await());
+      copy.set_messages(reply.messages());
+      copy.set_state(reply.is_exact() ? "lacking" : "unknown");
+      if (!reply.is_exact()) {
+        call.output().Warn(
+            absl::StrCat("Warren cannot know which messages of copy ", copy.id(),
+                         " the active site has, or has delivered; --force returns all"));
+      }
+      return absl::StrCat(reply.messages(), " messages ", is_dry_run ? "would be" : "were",
+                          " returned");
+    };
   });
 }
 
+// A deletion begins only when it is awaited, so an interruption deletes no further copy.
 absl::Status DiscardSetAside(Call& call, const std::vector<std::string>& words) {
-  return ForEachCopy(call, words, [&call](SetAsideCopy& copy) -> absl::StatusOr<std::string> {
+  const auto discard = [&call](const SetAsideCopy& copy) -> absl::StatusOr<std::string> {
     const std::string what =
         copy.has_messages() ? absl::StrCat(copy.messages(), " messages") : "all its messages";
     if (call.Has("dry-run")) return what + " would be deleted";
@@ -162,7 +191,8 @@ absl::Status DiscardSetAside(Call& call, const std::vector<std::string>& words) 
     admin::v1::StandbyReply reply;
     WARREN_RETURN_IF_ERROR(call.node().Ask(&StandbyStub::DiscardCopy, request, &reply));
     return what + " were deleted";
-  });
+  };
+  return ForEachCopy(call, words, [&discard](const SetAsideCopy&) -> AwaitFn { return discard; });
 }
 
 }  // namespace warren::cli

@@ -272,6 +272,12 @@ absl::Status Node::Explained(const grpc::Status& status) const {
                    " did not answer within ", absl::FormatDuration(timeout_)));
 }
 
+absl::Status Node::Finish(const grpc::ClientContext& finished, const grpc::Status& status) {
+  NoteMissing(finished, Missing::kSilent);
+  NoteWarnings(finished);
+  return Explained(status);
+}
+
 void Node::NoteMissing(const grpc::ClientContext& finished, Missing which) {
   last_missing_ = TrailingValues(finished, admin::v1::kMissingNodeKey);
   last_silent_ = TrailingValues(finished, admin::v1::kSilentNodeKey);

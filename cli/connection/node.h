@@ -8,12 +8,15 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -103,10 +106,26 @@ class Node {
     WARREN_RETURN_IF_ERROR(Connect());
     const auto context = NewContext();
     Stub stub(channel_);
-    const grpc::Status status = (stub.*method)(context.get(), request, reply);
-    NoteMissing(*context, Missing::kSilent);
-    NoteWarnings(*context);
-    return Explained(status);
+    return Finish(*context, (stub.*method)(context.get(), request, reply));
+  }
+
+  // Like Ask(), but does not wait, so that several calls can be in progress. The result waits for
+  // the reply. Call it once, before the Node is destroyed.
+  template <typename Stub, typename Request, typename Reply>
+  absl::AnyInvocable<absl::StatusOr<Reply>()> Begin(
+      grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Reply*), Request request) {
+    if (absl::Status status = Connect(); !status.ok()) return [status] { return status; };
+    const std::shared_ptr<grpc::ClientContext> context = NewContext();
+    auto ended = std::async(std::launch::async, [method, request, context, channel = channel_] {
+      Reply reply;
+      grpc::Status status = (Stub(channel).*method)(context.get(), request, &reply);
+      return std::pair(std::move(status), std::move(reply));
+    });
+    return [this, context, ended = std::move(ended)]() mutable -> absl::StatusOr<Reply> {
+      auto [status, reply] = ended.get();
+      WARREN_RETURN_IF_ERROR(Finish(*context, status));
+      return std::move(reply);
+    };
   }
 
   // Calls a method with a list of replies, and on_row(row) for each.
@@ -147,6 +166,7 @@ class Node {
  private:
   absl::Status OpenLocal();
   absl::Status OpenRemote();
+  absl::Status Finish(const grpc::ClientContext& finished, const grpc::Status& status);
   void NoteMissing(const grpc::ClientContext& finished, Missing which);
 
   const NodeAddress where_;

@@ -170,6 +170,34 @@ class SetAsideTest(PairTest):
         _, frames = consume(east, "stream", 1, arguments={"x-stream-offset": "first", "x-stream-filter": "red"})
         self.assertEqual(bodies_of(frames), [b"old"])
 
+    def test_many_copies_return_in_the_order_of_each_queue(self):
+        sites = self.start(3, 1)
+        east, west, home = sites.east, sites.west, sites.east["east3"]
+        others = [f"other-{number}" for number in range(20)]
+        large = [body.ljust(50_000) for body in OLD * 10]  # Several pages, which a small copy could overtake.
+        for contents in ({**dict.fromkeys(others, OLD), "twice": large, "full": OLD}, {"twice": NEW, "full": [b"new"]}):
+            client = home.client()
+            for queue, bodies in contents.items():
+                ask(client, "queue.declare", {"queue": queue, "durable": True})
+                publish(east, queue, bodies)
+            sites.await_copy()
+            east.await_votes()
+            home.kill()
+            home.wipe()
+            home.start()
+            await_that(lambda: lengths(east).get("twice") == 0, "the queues are created again")
+            sites.await_copy()
+            compared_copies(west)
+        set_policy(east, "full", {"max-length": 10})
+        sites.await_copy()
+
+        errors = west.node.ctl("standby", "return", "--all", code=69)
+        self.assertRegex(errors, "'full'.*it is full.*\n.*'full'.*an earlier copy comes first")
+        self.assertEqual([each["name"] for each in west.status()["set_aside"]], ["full", "full"])
+        self.assertEqual([body.strip() for body in bodies_of(take(east, "twice"))], [*OLD * 10, *NEW])
+        for queue in others:
+            self.assertEqual(bodies_of(take(east, queue)), OLD)
+
     def test_a_return_leaves_out_what_a_newer_directory_has_brought_back(self):
         sites = self.start()
         east, west, source = sites.east, sites.west, sites.east.node
