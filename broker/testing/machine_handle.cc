@@ -133,6 +133,7 @@ void MachineHandle::Forget(QueueGetter* getter) {
 }
 
 bool MachineHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys) {
+  if (all_->stalls_settlements()) return true;
   Ask(queue::Settle{
       .stamp = {},
       .settlements = {{.consumer = consumer, .verdict = verdict, .keys = keys, .not_before = {}}}});

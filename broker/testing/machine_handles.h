@@ -30,7 +30,7 @@ class MachineHandles final : public QueueHandles {
   std::shared_ptr<QueueHandle> Open(const std::shared_ptr<const cluster::Queue>& queue) override;
   // Calls `then` immediately: MachineDirectory executes requests after earlier commands of handles.
   void CatchUp(cluster::GroupId /*group*/, CaughtUpFn then) override {
-    then(loses_settlements_ ? CaughtUp::kLost : CaughtUp::kExecuted);
+    if (!stalls_settlements_) then(loses_settlements_ ? CaughtUp::kLost : CaughtUp::kExecuted);
   }
 
   // Executes one command and delivers its answers. Returns false if there was none.
@@ -61,6 +61,9 @@ class MachineHandles final : public QueueHandles {
 
   // From now on, CatchUp() reports lost settlements, as if the queue's node had failed.
   void LoseSettlements() { loses_settlements_ = true; }
+  // Meanwhile, settlements never reach their queue, and CatchUp() never answers.
+  void StallSettlements(bool stalls) { stalls_settlements_ = stalls; }
+  bool stalls_settlements() const { return stalls_settlements_; }
   // From now on, gets and new consumers are refused, as if the queues had no leader.
   void LoseLeaders() { has_leaders_ = false; }
   bool has_leaders() const { return has_leaders_; }
@@ -77,6 +80,7 @@ class MachineHandles final : public QueueHandles {
   size_t room_ = SIZE_MAX;
   std::function<void(cluster::GroupId, DeadLetters)> take_dead_letters_;
   bool loses_settlements_ = false;
+  bool stalls_settlements_ = false;
   bool has_leaders_ = true;
 };
 

@@ -36,7 +36,9 @@ class MqttBroker final : public InMemoryBroker, private QueueHandles {
     if (stream == nullptr) stream = std::make_shared<FakeStream>(this, queue);
     return stream;
   }
-  void CatchUp(cluster::GroupId, CaughtUpFn then) override { then(CaughtUp::kExecuted); }
+  void CatchUp(cluster::GroupId group, CaughtUpFn then) override {
+    handles.CatchUp(group, std::move(then));
+  }
 
   mqtt::Relays relays_;
 };

@@ -34,6 +34,24 @@ class MqttConnectionTest : public ::testing::Test {
     Send(connections_.back().get(), connect.Finish());
     return connections_.back().get();
   }
+  Connection* OpenStored(const std::string& client_id) {
+    connections_.push_back(broker_.Connect<Connection>(Peer(), "MQTT", &config_, [] {}));
+    PacketWriter connect(Type::kConnect);
+    Send(connections_.back().get(),
+         connect.Text("MQTT").Byte(4).Byte(0).Short(0).Text(client_id).Finish());
+    return connections_.back().get();
+  }
+  static std::vector<Type> TakeTypes(Connection* connection) {
+    base::BytesChain chain;
+    connection->TakeOutput(&chain, SIZE_MAX);
+    std::vector<Type> types;
+    for (base::Bytes rest = chain.Flatten(); !rest.empty();) {
+      const FixedHeader header = FixedHeader::Parse(rest.view());
+      types.push_back(header.type());
+      rest = rest.Slice(header.PacketBytes());
+    }
+    return types;
+  }
   static std::optional<Reason> ConnackOf(Connection* connection) {
     base::BytesChain chain;
     connection->TakeOutput(&chain, SIZE_MAX);
@@ -90,6 +108,28 @@ TEST_F(MqttConnectionTest, AMessageAfterATakeoverIsRetainedUnlessItsTopicHasChan
   });
   broker_.Run();
   EXPECT_EQ(payloads, (std::vector<std::string>{"late", "new"}));
+}
+
+TEST_F(MqttConnectionTest, AMessageIsRememberedUntilItsQueueHasStoredItsAcknowledgement) {
+  using enum Type;
+  Connection* const publisher = OpenStored("publisher");
+  const auto publish = [&](uint16_t id) {
+    Send(publisher, PacketWriter(kPublish, 4).Text("topic").Short(id).Finish());
+  };
+  Connection* const first = OpenStored("device");
+  Send(first, PacketWriter(kSubscribe, 2).Short(1).Text("topic").Byte(2).Finish());
+  broker_.handles.StallSettlements(true);
+  publish(1);
+  Send(first, PacketWriter(kPubrec).Short(1).Finish());
+  EXPECT_EQ(TakeTypes(first), (std::vector{kConnack, kSuback, kPublish}));
+
+  Connection* const second = OpenStored("device");
+  publish(2);
+  Send(second, PacketWriter(kPubcomp).Short(1).Finish());
+  EXPECT_EQ(TakeTypes(second), (std::vector{kConnack, kPubrel, kPublish}));
+
+  broker_.handles.StallSettlements(false);
+  EXPECT_EQ(TakeTypes(OpenStored("device")), (std::vector{kConnack, kPublish}));  // The second.
 }
 
 }  // namespace

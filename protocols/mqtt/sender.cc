@@ -279,9 +279,10 @@ bool Sender::WasReceived(const Outgoing& outgoing, const Message& message, uint1
     Settle(outgoing.tag, queue::Verdict::kSettle);
     return true;
   }
-  if (!FollowsRepetitions(outgoing, message)) return false;
-  WhenSettled(outgoing.queue->group, [this, ended = std::exchange(received_, {})] {
-    for (const auto& [each, mark] : ended) {
+  if (!FollowsRepetitions(outgoing, message) || std::exchange(has_seen_repetitions_, true))
+    return false;
+  WhenSettled(outgoing.queue->group, [this] {
+    for (const auto& [each, mark] : std::exchange(received_, {})) {
       if (!in_flight_.contains(each)) session_.SetPart(ReceivedName(each), std::nullopt, nullptr);
     }
   });

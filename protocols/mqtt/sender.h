@@ -109,7 +109,7 @@ class Sender {
   std::list<RetainedRequest> scans_;
   absl::btree_map<uint16_t, InFlight> in_flight_;
   // The marks of messages that the client has received from an earlier connection, by their ids.
-  // Their queue may deliver them again.
+  // Their queue may deliver them again, until it has stored their acknowledgements.
   std::map<uint16_t, uint64_t> received_;
   // The same for messages that an earlier connection may have sent, and that have no PUBREC.
   std::map<uint16_t, uint64_t> unanswered_;
@@ -120,6 +120,7 @@ class Sender {
   uint64_t steps_ = 0;       // Until the vhost is charged for them.
   uint16_t last_free_id_ = 0;
   bool awaits_turn_ = false;
+  bool has_seen_repetitions_ = false;  // This connection gets no further one of `received_`.
   bool is_held_ = true;
   bool is_reading_ = false;  // A page.
   bool is_stopped_ = false;
