@@ -5,6 +5,14 @@
 #include "replication/session/session_impl.h"
 
 namespace warren::replication {
+namespace {
+
+const KnownConsumer* FindKnown(const AttachedSession& attached, ConsumerNumber number) {
+  const auto at = std::ranges::find(attached.consumers, number, &KnownConsumer::consumer);
+  return at == attached.consumers.end() ? nullptr : &*at;
+}
+
+}  // namespace
 
 // Returns whether the queue's state of the session contradicts the results that the session has
 // received. A node that was wiped repeats its ids, so the state may be that of an earlier session.
@@ -24,6 +32,7 @@ void Session::Impl::OnAttached(const AttachedSession& attached) {
     return;
   }
   attachment_.began_at = attached.number;
+  LoseEvicted(attached);
   OnApplied(attached.number);
   if (base::IsPlanted<SessionPlantedBug::kPublishAppliedTwice>(config_.planted_bug)) {
     PublishAgainUnderNewNumber(attached.number);
@@ -31,6 +40,18 @@ void Session::Impl::OnAttached(const AttachedSession& attached) {
   ReconcileGets(attached);
   ReconcileConsumers(attached);
   next_send_ = commands_.first();
+}
+
+// The queue may have applied their settlements after the eviction, without an effect. A consumer
+// that the session has cancelled also disappears without an eviction.
+void Session::Impl::LoseEvicted(const AttachedSession& attached) {
+  for (const auto& [number, consumer] : consumers_.all()) {
+    const bool was_cancelled =
+        consumer.cancel != SessionNumber() && consumer.cancel <= attached.number;
+    if (!number.IsNone() && !consumer.cancelled && !was_cancelled && !consumer.settling.empty() &&
+        FindKnown(attached, number) == nullptr)
+      consumers_.LoseAll(*consumers_.Find(number));
+  }
 }
 
 void Session::Impl::ReconcileGets(const AttachedSession& attached) {
@@ -56,12 +77,8 @@ void Session::Impl::ReconcileConsumers(const AttachedSession& attached) {
   for (const auto& [number, consumer] : consumers_.all()) {
     if (!number.IsNone()) numbers.push_back(number);
   }
-  for (const ConsumerNumber number : numbers) {
-    const auto at =
-        std::find_if(attached.consumers.begin(), attached.consumers.end(),
-                     [number](const KnownConsumer& known) { return known.consumer == number; });
-    Reconcile(number, at == attached.consumers.end() ? nullptr : &*at, attached.number);
-  }
+  for (const ConsumerNumber number : numbers)
+    Reconcile(number, FindKnown(attached, number), attached.number);
 }
 
 void Session::Impl::Reconcile(ConsumerNumber number, const KnownConsumer* known,

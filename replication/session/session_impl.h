@@ -120,6 +120,7 @@ class Session::Impl {
   void OnFate(SessionEnd fate, bool attaching);
   void OnAttached(const AttachedSession& attached);
   bool IsAnother(const AttachedSession& attached) const;
+  void LoseEvicted(const AttachedSession& attached);
   void ReconcileGets(const AttachedSession& attached);
   void ReconcileConsumers(const AttachedSession& attached);
   void Reconcile(ConsumerNumber number, const KnownConsumer* known, SessionNumber applied);

@@ -121,6 +121,21 @@ TEST_F(SessionSettleTest, AttachmentReportsLateSettlements) {
   EXPECT_THAT(listener_.caught_up, ElementsAre(false));
 }
 
+TEST_F(SessionSettleTest, ANewLeaderRevealsLateSettlements) {
+  AttachWithConsumer(0);
+  const auto settle_and_move = [this](uint64_t key, uint64_t epoch,
+                                      std::vector<KnownConsumer> known) {
+    session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(key), OrderKey(key)});
+    session_->CatchUp();
+    session_->Flush();
+    Hear(NodeId(epoch - 1), Refused(epoch - 1, SessionRefusal::kNotLeader, 0, NodeId(epoch)));
+    Attached(NodeId(epoch), epoch, /*number=*/epoch, std::move(known));
+  };
+  settle_and_move(5, 2, {{.consumer = kConsumer}});
+  settle_and_move(6, 3, {});  // The queue has evicted the consumer, maybe before the settlement.
+  EXPECT_THAT(listener_.caught_up, ElementsAre(true, false));
+}
+
 TEST_F(SessionSettleTest, AwaitedSettlementIsSentImmediately) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
