@@ -112,6 +112,34 @@ absl::Status ForEachCopy(Call& call, const std::vector<std::string>& words,
                           : absl::FailedPreconditionError(absl::StrJoin(failures, "\n"));
 }
 
+// A large copy returns only when it is awaited, and so without other large ones. So does a copy
+// whose first attempt has failed, because the others may have used up a slow link.
+AwaitFn BeginReturn(Call& call, const SetAsideCopy& chosen) {
+  const bool is_dry_run = call.Has("dry-run");
+  const auto method = is_dry_run ? &StandbyStub::PreviewReturnCopy : &StandbyStub::ReturnCopy;
+  admin::v1::SetAsideRequest alone;
+  alone.set_id(chosen.id());
+  alone.set_force(call.Has("force"));
+  admin::v1::SetAsideRequest together = alone;
+  together.set_only_if_small(!is_dry_run);
+  return [&call, is_dry_run, method, alone, await = call.node().Begin(method, together)](
+             SetAsideCopy& copy) mutable -> absl::StatusOr<std::string> {
+    absl::StatusOr<admin::v1::ReturnedCopy> reply = await();
+    if (absl::IsResourceExhausted(reply.status()) || absl::IsUnavailable(reply.status()))
+      reply = call.node().Begin(method, alone)();
+    if (!reply.ok()) return reply.status();
+    copy.set_messages(reply->messages());
+    copy.set_state(reply->is_exact() ? "lacking" : "unknown");
+    if (!reply->is_exact()) {
+      call.output().Warn(
+          absl::StrCat("Warren cannot know which messages of copy ", copy.id(),
+                       " the active site has, or has delivered; --force returns all"));
+    }
+    return absl::StrCat(reply->messages(), " messages ", is_dry_run ? "would be" : "were",
+                        " returned");
+  };
+}
+
 }  // namespace
 
 absl::Status SaveAndRejoin(Call& call) {
@@ -157,27 +185,8 @@ absl::Status SaveAndRejoin(Call& call) {
 }
 
 absl::Status ReturnSetAside(Call& call, const std::vector<std::string>& words) {
-  const bool is_dry_run = call.Has("dry-run");
-  return ForEachCopy(call, words, [&call, is_dry_run](const SetAsideCopy& chosen) -> AwaitFn {
-    admin::v1::SetAsideRequest request;
-    request.set_id(chosen.id());
-    request.set_force(call.Has("force"));
-    auto await = call.node().Begin(
-        is_dry_run ? &StandbyStub::PreviewReturnCopy : &StandbyStub::ReturnCopy, request);
-    return [&call, is_dry_run,
-            await = std::move(await)](SetAsideCopy& copy) mutable -> absl::StatusOr<std::string> {
-      WARREN_ASSIGN_OR_RETURN(const admin::v1::ReturnedCopy reply, await());
-      copy.set_messages(reply.messages());
-      copy.set_state(reply.is_exact() ? "lacking" : "unknown");
-      if (!reply.is_exact()) {
-        call.output().Warn(
-            absl::StrCat("Warren cannot know which messages of copy ", copy.id(),
-                         " the active site has, or has delivered; --force returns all"));
-      }
-      return absl::StrCat(reply.messages(), " messages ", is_dry_run ? "would be" : "were",
-                          " returned");
-    };
-  });
+  return ForEachCopy(call, words,
+                     [&call](const SetAsideCopy& copy) { return BeginReturn(call, copy); });
 }
 
 // A deletion begins only when it is awaited, so an interruption deletes no further copy.

@@ -87,7 +87,8 @@ absl::StatusOr<api::ReturnedCopy> ReturnCopy(const Context& context,
                                              const api::SetAsideRequest& request, Effect effect) {
   WARREN_ASSIGN_OR_RETURN(const broker::QueuePointer copy, FindSetAside(context, request.id()));
   const broker::ReturnOptions options{.accepts_duplicates = request.force(),
-                                      .is_dry_run = effect == Effect::kPreview};
+                                      .is_dry_run = effect == Effect::kPreview,
+                                      .only_if_small = request.only_if_small()};
   const auto start = [&](broker::SiteHost& sites, auto done) {
     sites.set_aside().Return(copy->group, options, std::move(done));
   };

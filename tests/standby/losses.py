@@ -1,5 +1,6 @@
 """An active site that has gone backwards: what its standby, a rejoin and a backup keep."""
 
+import json
 import os
 import shutil
 import unittest
@@ -191,12 +192,17 @@ class SetAsideTest(PairTest):
         set_policy(east, "full", {"max-length": 10})
         sites.await_copy()
 
+        large_copy = min(int(each["id"]) for each in west.status()["set_aside"] if each["name"] == "twice")
         errors = west.node.ctl("standby", "return", "--all", code=69)
         self.assertRegex(errors, "'full'.*it is full.*\n.*'full'.*an earlier copy comes first")
         self.assertEqual([each["name"] for each in west.status()["set_aside"]], ["full", "full"])
         self.assertEqual([body.strip() for body in bodies_of(take(east, "twice"))], [*OLD * 10, *NEW])
         for queue in others:
             self.assertEqual(bodies_of(take(east, queue)), OLD)
+        audit = west.node.data / "log-files/audit.log"
+        west.node.stop()  # It writes the rest of that file.
+        postponed = [json.loads(line) for line in audit.read_text().splitlines() if "RESOURCE_EXHAUSTED" in line]
+        self.assertEqual([int(each["details"]["id"]) for each in postponed], [large_copy])
 
     def test_a_return_leaves_out_what_a_newer_directory_has_brought_back(self):
         sites = self.start()

@@ -279,6 +279,7 @@ void SetAsideCopies::BeginReturn(const WorkPointer& work) {
         "Warren cannot know which of its messages the active site has, or has delivered. To return "
         "all of them nevertheless, add --force"));
   }
+  if (std::exchange(work->options.only_if_small, false)) return BeginIfSmall(work);
   if (work->options.is_dry_run || work->returned || work->old.has_own_state ||
       context_.state().settings().protocol < replication::kProtocolMirroredQueues)
     return ReturnPage(work, work->after());
@@ -295,6 +296,16 @@ void SetAsideCopies::BeginReturn(const WorkPointer& work) {
   };
   context_.catalog->SubmitHere(cluster::PutSetAside{log.copy, {}, log},
                                lifetime_.Guard(std::move(on_put)));
+}
+
+void SetAsideCopies::BeginIfSmall(const WorkPointer& work) {
+  const standby::SalvageRequest request{work->after(), kReturnedPageBytes, context_.Now()};
+  Call(work, *work->copy, {.salvage = request}, [this, work](const standby::CopyAnswer& answer) {
+    uint64_t bytes = 0;
+    for (const standby::ReturnedMessage& each : answer.page->first) bytes += each.content.size();
+    if (!answer.page->next && bytes <= kReturnedPageBytes) return BeginReturn(work);
+    work->done(absl::ResourceExhaustedError("it is too large to return together with others"));
+  });
 }
 
 void SetAsideCopies::EndReturn(const WorkPointer& work) {

@@ -17,6 +17,9 @@ struct ReturnOptions {
   // If it is unknown which messages the active site lacks, return all instead of failing.
   bool accepts_duplicates = false;
   bool is_dry_run = false;  // Only count them.
+  // Fail with RESOURCE_EXHAUSTED, before any change, if they exceed one page. Until a copy is
+  // deleted, its returned messages need room twice, so large copies must not return together.
+  bool only_if_small = false;
 };
 struct ReturnResult {
   uint64_t messages = 0;
@@ -58,6 +61,7 @@ class SetAsideCopies {
   void CompareWithSource(const WorkPointer& work);
   void OnVerdicts(const WorkPointer& work, const std::vector<standby::LogVerdict>& verdicts);
   void BeginReturn(const WorkPointer& work);
+  void BeginIfSmall(const WorkPointer& work);
   void EndReturn(const WorkPointer& work);
   void ReturnPage(const WorkPointer& work, raft::Index after);
   void OnPage(const WorkPointer& work, standby::SalvagePage page);
