@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import unittest
 
@@ -199,7 +200,7 @@ class SetAsideTest(PairTest):
         self.assertEqual([body.strip() for body in bodies_of(take(east, "twice"))], [*OLD * 10, *NEW])
         for queue in others:
             self.assertEqual(bodies_of(take(east, queue)), OLD)
-        audit = west.node.data / "log-files/audit.log"
+        audit = pathlib.Path(west.node.data, "log-files/audit.log")
         west.node.stop()  # It writes the rest of that file.
         postponed = [json.loads(line) for line in audit.read_text().splitlines() if "RESOURCE_EXHAUSTED" in line]
         self.assertEqual([int(each["details"]["id"]) for each in postponed], [large_copy])
