@@ -132,5 +132,20 @@ TEST_F(MqttConnectionTest, AMessageIsRememberedUntilItsQueueHasStoredItsAcknowle
   EXPECT_EQ(TakeTypes(OpenStored("device")), (std::vector{kConnack, kPublish}));  // The second.
 }
 
+TEST_F(MqttConnectionTest, ALaterMessageDoesNotHideALostAcknowledgement) {
+  using enum Type;
+  Connection* const publisher = OpenStored("publisher");
+  Connection* const first = OpenStored("device");
+  Send(first, PacketWriter(kSubscribe, 2).Short(1).Text("topic").Byte(2).Finish());
+  broker_.handles.StallSettlements(true);
+  Send(publisher, PacketWriter(kPublish, 4).Text("topic").Short(1).Finish());
+  Send(first, PacketWriter(kPubrec).Short(1).Finish());
+  Send(OpenStored("device"), PacketWriter(kPubcomp).Short(1).Finish());
+
+  broker_.handles.StallSettlements(false);
+  Send(publisher, PacketWriter(kPublish, 4).Text("topic").Short(2).Finish());
+  EXPECT_EQ(TakeTypes(OpenStored("device")), (std::vector{kConnack, kPublish}));  // The second.
+}
+
 }  // namespace
 }  // namespace warren::broker::mqtt

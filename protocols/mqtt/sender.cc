@@ -59,7 +59,7 @@ void Sender::Resume(const Part& part) {
     unanswered_[id] = mark;
     return;
   }
-  if (id <= kIdsOfOwnQueue) received_[id] = mark;
+  if (id <= kIdsOfOwnQueue) received_[id] = {.mark = mark};
   if (progress != Progress::kComplete)
     in_flight_[id] = {.awaits = InFlight::Awaits::kPubcomp, .mark = mark};
 }
@@ -275,18 +275,24 @@ bool Sender::WasBegun(const Outgoing& outgoing, const Message& message, uint16_t
 
 bool Sender::WasReceived(const Outgoing& outgoing, const Message& message, uint16_t id) {
   const auto found = received_.find(id);
-  if (found != received_.end() && found->second == MarkOf(outgoing.key, outgoing.content)) {
+  if (found != received_.end() && found->second.mark == MarkOf(outgoing.key, outgoing.content)) {
+    found->second.is_settling = true;
     Settle(outgoing.tag, queue::Verdict::kSettle);
+    WhenSettled(outgoing.queue->group, [this, id] { ForgetReceived(id); });
     return true;
   }
-  if (!FollowsRepetitions(outgoing, message) || std::exchange(has_seen_repetitions_, true))
-    return false;
-  WhenSettled(outgoing.queue->group, [this] {
-    for (const auto& [each, mark] : std::exchange(received_, {})) {
-      if (!in_flight_.contains(each)) session_.SetPart(ReceivedName(each), std::nullopt, nullptr);
-    }
-  });
+  if (!FollowsRepetitions(outgoing, message)) return false;
+  for (auto next = received_.begin(); next != received_.end();) {
+    const auto [earlier, repeatable] = *next++;
+    if (!repeatable.is_settling) ForgetReceived(earlier);
+  }
   return false;
+}
+
+// Requires: the message has left its queue.
+void Sender::ForgetReceived(uint16_t id) {
+  if (received_.erase(id) > 0 && !in_flight_.contains(id))
+    session_.SetPart(ReceivedName(id), std::nullopt, nullptr);
 }
 
 // Returns false if the message is too large for the client.

@@ -73,6 +73,10 @@ class Sender {
     uint64_t mark = 0;  // Identifies a message of the session's own queue.
     cluster::GroupId group = {};
   };
+  struct Repeatable {
+    uint64_t mark = 0;
+    bool is_settling = false;  // Its queue has delivered it again.
+  };
 
   // A packet that waits until its id is stored, or for an earlier packet.
   struct Unwritten {
@@ -92,6 +96,7 @@ class Sender {
   void CheckAccess(base::Ring<Outgoing>* line, std::string key);
   static bool FollowsRepetitions(const Outgoing& outgoing, const Message& message);
   bool WasReceived(const Outgoing& outgoing, const Message& message, uint16_t id);
+  void ForgetReceived(uint16_t id);
   bool WasBegun(const Outgoing& outgoing, const Message& message, uint16_t id);
   bool Write(const Outgoing& outgoing, const Message& message, const std::string& topic,
              uint16_t id);
@@ -108,10 +113,10 @@ class Sender {
   base::Ring<Outgoing> acknowledged_;    // From the other queues.
   std::list<RetainedRequest> scans_;
   absl::btree_map<uint16_t, InFlight> in_flight_;
-  // The marks of messages that the client has received from an earlier connection, by their ids.
+  // The messages that the client has received from an earlier connection, by their ids.
   // Their queue may deliver them again, until it has stored their acknowledgements.
-  std::map<uint16_t, uint64_t> received_;
-  // The same for messages that an earlier connection may have sent, and that have no PUBREC.
+  std::map<uint16_t, Repeatable> received_;
+  // The marks of messages that an earlier connection may have sent, and that have no PUBREC.
   std::map<uint16_t, uint64_t> unanswered_;
   std::list<Unwritten> unwritten_;  // The first one awaits the store.
   std::map<std::string, uint16_t, std::less<>> aliases_;
@@ -120,7 +125,6 @@ class Sender {
   uint64_t steps_ = 0;       // Until the vhost is charged for them.
   uint16_t last_free_id_ = 0;
   bool awaits_turn_ = false;
-  bool has_seen_repetitions_ = false;  // This connection gets no further one of `received_`.
   bool is_held_ = true;
   bool is_reading_ = false;  // A page.
   bool is_stopped_ = false;
