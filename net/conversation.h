@@ -24,6 +24,8 @@ class ConversationPort {
   // have changed. The connection checks them before the loop waits again. Repeated calls cost
   // little.
   virtual void WantsAttention() = 0;
+  // Returns whether the peer is known to have closed its side, even if its last bytes are unread.
+  virtual bool HasPeerClosed() const { return false; }
 };
 
 // Created when TLS and the PROXY header are complete; destroyed when the socket is closed.

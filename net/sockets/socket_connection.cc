@@ -1,5 +1,6 @@
 #include "net/sockets/socket_connection.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -310,6 +311,11 @@ void SocketConnection::Drain() {
 void SocketConnection::WantsAttention() {
   if (std::exchange(wants_attention_, true)) return;
   shard_->attention_.push_back(this);
+}
+
+bool SocketConnection::HasPeerClosed() const {
+  pollfd socket = {.fd = socket_.number(), .events = POLLRDHUP, .revents = 0};
+  return poll(&socket, 1, 0) > 0;
 }
 
 void SocketConnection::Attend() {

@@ -34,6 +34,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   bool Start();
   void OnReady(uint32_t events) override;
   void WantsAttention() override;
+  bool HasPeerClosed() const override;
   // Writes output, and does what the conversation requests: read, wait or close.
   void Attend();
   bool IsGone() const { return stage_ == Stage::kGone; }

@@ -69,10 +69,12 @@ Reason ReasonOf(const amqp::ReplyError& error) {
 }
 
 Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer,
-                       std::string_view name, const Config* config, absl::AnyInvocable<void()> wake)
+                       std::string_view name, const Config* config, absl::AnyInvocable<void()> wake,
+                       const net::ConversationPort* port)
     : SocketClient(platform, id, std::move(peer), {.name = name, .version = "", .label = "mqtt"},
                    std::move(wake)),
-      config_(*config) {}
+      config_(*config),
+      port_(port) {}
 
 Connection::~Connection() {
   platform().unfinished->End(&unfinished_);
@@ -300,6 +302,7 @@ void Connection::Accept(bool has_session) {
   connack.WithProperties(terms_.version, properties);
   if (connack.SizeWith(0) > terms_.packet_bytes_max)
     return Fail(Error{Reason::kTooLarge, "CONNACK exceeds the client's Maximum Packet Size"});
+  is_abandoned_ = port_ != nullptr && port_->HasPeerClosed();
   Send(connack);
   is_accepted_ = true;
   Resume();

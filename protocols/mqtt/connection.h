@@ -43,7 +43,8 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
  public:
   // `name` is the literal for Protocol::name. `config` must outlive the connection.
   Connection(const ClientPlatform* platform, uint64_t id, Peer peer, std::string_view name,
-             const Config* config, absl::AnyInvocable<void()> wake);
+             const Config* config, absl::AnyInvocable<void()> wake,
+             const net::ConversationPort* port = nullptr);
   ~Connection() override;
 
   Taken OnBytes(const base::Bytes& bytes) override;
@@ -62,6 +63,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   const Config& mqtt_config() const { return config_; }
   const Terms& terms() const { return terms_; }
   bool is_peer_gone() const { return is_peer_gone_; }
+  bool is_abandoned() const { return is_abandoned_; }  // The client has left before its CONNACK.
   using SocketClient::Resume;
   using SocketClient::StartCloseTimer;
   void OnOpeningStep();           // Restarts the time for CONNACK.
@@ -93,6 +95,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   void CheckPermissions() override;
 
   const Config& config_;
+  const net::ConversationPort* const port_;  // May be null.
   Terms terms_;
   amqp::PackedTable client_properties_;
   std::string unfinished_packet_;  // Only a large one.
@@ -102,6 +105,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   bool has_connect_ = false;
   bool is_accepted_ = false;
   bool is_peer_gone_ = false;
+  bool is_abandoned_ = false;
   bool is_outage_ = false;
   bool is_over_ = false;
   std::string close_reason_;  // For the log.

@@ -24,6 +24,11 @@ Error ErrorOf(Eviction why) {
   return {Reason::kUnavailable, "the node has lost the state of the session"};
 }
 
+bool BelongsToQos2(const FixedHeader& header) {
+  if (header.type() == Type::kPublish) return (header.first & 6) == 4;
+  return header.type() >= Type::kPubrec && header.type() <= Type::kPubcomp;
+}
+
 }  // namespace
 
 MqttSession::MqttSession(Connection* connection)
@@ -292,6 +297,12 @@ void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
   }
   const Type type = header.type();
   const Version version = connection_.terms().version;
+  // The client repeats these packets on its next connection. That one may have overtaken this one,
+  // and have completed their exchanges.
+  if (connection_.is_abandoned() && is_stored() && BelongsToQos2(header)) {
+    return RecordRefused(connection_, type == Type::kPublish ? 1 : 0,
+                         "it has QoS 2, and its client has left before CONNACK");
+  }
   if (type == Type::kPublish) return OnPublish(header.first, body);
   if (type == Type::kPingreq && body.empty())
     return connection_.Send(PacketWriter(Type::kPingresp));

@@ -50,8 +50,8 @@ ConversationPointer BeginWebAmqp(const Config& config, broker::ShardBroker& shar
 ConversationPointer BeginMqtt(const Config& config, broker::ShardBroker& shard,
                               const net::Peer& peer, net::ConversationPort* port,
                               const std::atomic<bool>&) {
-  return shard.NewClient<broker::mqtt::Connection>(peer, "MQTT", &config.mqtt,
-                                                   [port] { port->WantsAttention(); });
+  return shard.NewClient<broker::mqtt::Connection>(
+      peer, "MQTT", &config.mqtt, [port] { port->WantsAttention(); }, port);
 }
 
 ConversationPointer BeginWebMqtt(const Config& config, broker::ShardBroker& shard,
@@ -60,8 +60,8 @@ ConversationPointer BeginWebMqtt(const Config& config, broker::ShardBroker& shar
   const auto begin = [&config, &shard, &is_open,
                       port](const net::Peer& client) -> ConversationPointer {
     if (!is_open) return nullptr;
-    return shard.NewClient<broker::mqtt::Connection>(client, "Web MQTT", &config.mqtt,
-                                                     [port] { port->WantsAttention(); });
+    return shard.NewClient<broker::mqtt::Connection>(
+        client, "Web MQTT", &config.mqtt, [port] { port->WantsAttention(); }, port);
   };
   return net::BeginWebSocket(&config.web_mqtt, peer, port,
                              {.names = {"mqtt", "mqttv3.1"},

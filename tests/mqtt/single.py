@@ -456,6 +456,22 @@ class OneNode(MqttTest):
         self.connect(node).publish("t", b"end")
         self.assertEqual(payloads(self.connect(node, "reader", **STORED).receive_until(b"end")), [b"once"])
 
+    def test_an_abandoned_connection_does_not_repeat_a_completed_exchange(self):
+        node = self.start()
+        reader = self.subscriber(node, "t")
+        writer = self.connect(node, "writer", version=4, clean=False)
+        writer.publish("t", b"once", 2)
+        writer.disconnect()
+        node.group.freeze()
+        try:  # The client's earlier attempt, which a stalled node executes last.
+            with socket.create_connection(("127.0.0.1", node.mqtt_port)) as earlier:
+                texts = b"".join(map(mqtt.string, ("writer", *mqtt.ADMIN)))
+                earlier.sendall(mqtt.packet("CONNECT", mqtt.string("MQTT") + bytes([4, 0xc0, 0, 0]) + texts)
+                                + writer.encode_publish("t", b"once", 2, packet_id=1) + writer.encode_publish("t", b"end", 0))
+        finally:
+            node.group.thaw()
+        self.assertEqual(payloads(reader.receive_until(b"end")), [b"once"])
+
     def test_a_retained_message_is_routed_although_its_connection_is_reset(self):
         node = self.start()
         reader = self.subscriber(node, "t")
