@@ -34,6 +34,8 @@ struct Claim {
       false;  // Otherwise it gets PERMISSION_DENIED for the session of another.
   uint32_t expiry_seconds = 0;
   std::optional<Will> will = {};
+  // If set, the claim may end or shorten a stored session that is in use only at this version.
+  std::optional<uint64_t> confirmed_version = {};
   base::Callback<void(Eviction)> evicted = {};
 };
 
@@ -54,6 +56,8 @@ struct Claimed {
   Doubt doubt = Doubt::kNone;
   std::vector<Part> parts = {};
   std::vector<std::string> will_topics = {};  // Of earlier connections. See Store::AwaitWills().
+  // Not 0: nothing was claimed. Repeat the claim with this as `confirmed_version`.
+  uint64_t version_to_confirm = 0;
 };
 
 struct Farewell {

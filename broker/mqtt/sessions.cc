@@ -26,10 +26,13 @@ absl::Duration DelayOfWill(const SessionRecord& record) {
   return std::min(ExpiryOf(record), absl::Seconds(record.will->delay_seconds));
 }
 
-bool HasShares(const VhostContext& context, std::string_view client_id) {
-  const std::string prefix = RowPrefix(kPartRow, client_id) + kSharedPart;
-  const auto first = context.table.rows().lower_bound(std::string_view(prefix));
+bool HasRowsWith(const VhostContext& context, std::string_view prefix) {
+  const auto first = context.table.rows().lower_bound(prefix);
   return first != context.table.rows().end() && first->key().starts_with(prefix);
+}
+
+bool HasShares(const VhostContext& context, std::string_view client_id) {
+  return HasRowsWith(context, RowPrefix(kPartRow, client_id) + kSharedPart);
 }
 
 bool HasSubscriptions(const VhostContext& context, std::string_view client_id) {
@@ -69,6 +72,15 @@ absl::Status Sessions::Admit(const Claim& claim, const Table::Row* row) const {
       "the client id belongs to another user, and this one may not configure its queues");
 }
 
+// A connected session may have parts that this node has not read yet.
+bool Sessions::NeedsConfirmation(const Claim& claim, const Table::Row& row) const {
+  if (claim.confirmed_version.value_or(row.version()) == row.version()) return false;
+  const SessionRecord old = SessionRecord::Decode(row.value());
+  return OfflineFor(claim.client_id) < ExpiryOf(old) &&
+         (claim.is_clean || claim.expiry_seconds < old.expiry_seconds) &&
+         (old.is_connected() || HasRowsWith(context_, RowPrefix(kPartRow, claim.client_id)));
+}
+
 void Sessions::DropCancelledWill(std::string_view client_id, SessionRecord* record,
                                  Table::Change* change) const {
   const std::string key = RowPrefix(kPartRow, client_id) + kNoWillPart;
@@ -87,6 +99,10 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
   if (const absl::Status status = Admit(claim, row); !status.ok()) {
     locals_.erase(connection);
     return done(status);
+  }
+  if (row != nullptr && NeedsConfirmation(claim, *row)) {
+    locals_.erase(connection);
+    return done(Claimed{.version_to_confirm = row->version()});
   }
   Table::Change change;
   change.Require(key, row == nullptr ? 0 : row->version());

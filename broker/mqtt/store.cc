@@ -224,7 +224,7 @@ void Store::Take(std::string vhost, Claim claim, AnswerFn<Claimed> done) {
         state.sessions().Take(std::move(claim),
                               [this, begun = platform_->now(), answer = std::move(answer)](
                                   absl::StatusOr<Claimed> claimed) mutable {
-                                if (claimed.ok())
+                                if (claimed.ok() && claimed->version_to_confirm == 0)
                                   ms_to_take_ = absl::ToInt64Milliseconds(platform_->now() - begun);
                                 answer(std::move(claimed));
                               });

@@ -302,7 +302,7 @@ void Connection::Accept(bool has_session) {
   connack.WithProperties(terms_.version, properties);
   if (connack.SizeWith(0) > terms_.packet_bytes_max)
     return Fail(Error{Reason::kTooLarge, "CONNACK exceeds the client's Maximum Packet Size"});
-  is_abandoned_ = port_ != nullptr && port_->HasPeerClosed();
+  is_abandoned_ = HasClientLeft();
   Send(connack);
   is_accepted_ = true;
   Resume();

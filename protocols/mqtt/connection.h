@@ -63,6 +63,7 @@ class Connection final : public SocketClient, private UnfinishedBodies::Receiver
   const Config& mqtt_config() const { return config_; }
   const Terms& terms() const { return terms_; }
   bool is_peer_gone() const { return is_peer_gone_; }
+  bool HasClientLeft() const { return port_ != nullptr && port_->HasPeerClosed(); }
   bool is_abandoned() const { return is_abandoned_; }  // The client has left before its CONNACK.
   using SocketClient::Resume;
   using SocketClient::StartCloseTimer;

@@ -24,11 +24,6 @@ Error ErrorOf(Eviction why) {
   return {Reason::kUnavailable, "the node has lost the state of the session"};
 }
 
-bool BelongsToQos2(const FixedHeader& header) {
-  if (header.type() == Type::kPublish) return (header.first & 6) == 4;
-  return header.type() >= Type::kPubrec && header.type() <= Type::kPubcomp;
-}
-
 }  // namespace
 
 MqttSession::MqttSession(Connection* connection)
@@ -167,7 +162,17 @@ QueueAccess::Needs MqttSession::NeedsOfSubscriptions() const {
   return needs;
 }
 
-void MqttSession::Take(std::optional<Will> will) {
+// A client that has given up this connection may have a newer session, from another one. So only a
+// client that is still there after that session was seen can end it.
+void MqttSession::Take(std::optional<Will> will, uint64_t confirmed_version) {
+  if (confirmed_version != 0 && connection_.HasClientLeft()) {
+    return connection_.Fail(Error{
+        Reason::kUnspecified, "the client has left before CONNACK, so its stored session stays"});
+  }
+  auto on_answer = [this, will](Claimed claimed) {
+    if (claimed.version_to_confirm != 0) return Take(will, claimed.version_to_confirm);
+    OnTaken(std::move(claimed));
+  };
   const Terms& terms = connection_.terms();
   has_claimed_ = true;
   store().Take(connection_.vhost(),
@@ -178,9 +183,10 @@ void MqttSession::Take(std::optional<Will> will) {
                 .may_displace_users = may_configure_,
                 .expiry_seconds = terms.expiry_seconds,
                 .will = std::move(will),
+                .confirmed_version = confirmed_version,
                 .evicted = OnShard<Eviction>(connection_.platform(),
                                              Guard([this](Eviction why) { OnClaimEnded(why); }))},
-               WhenStored<Claimed>([this](Claimed claimed) { OnTaken(std::move(claimed)); }));
+               WhenStored<Claimed>(std::move(on_answer)));
 }
 
 // The earlier connection may have subscribed since the first inspection.
@@ -288,6 +294,10 @@ void MqttSession::ResumeQueues(uint8_t qos, std::vector<Subscription> shared) {
 
 // ---- Packets
 
+// The client repeats such packets on its next connection. That one may have overtaken this one, and
+// have completed their exchanges.
+bool MqttSession::IgnoresQos2() const { return connection_.is_abandoned() && is_stored(); }
+
 void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
   // The client has got its CONNACK.
   for (; may_configure_ && !lost_parts_.empty(); lost_parts_.pop_back()) {
@@ -297,12 +307,7 @@ void MqttSession::Execute(const FixedHeader& header, const base::Bytes& body) {
   }
   const Type type = header.type();
   const Version version = connection_.terms().version;
-  // The client repeats these packets on its next connection. That one may have overtaken this one,
-  // and have completed their exchanges.
-  if (connection_.is_abandoned() && is_stored() && BelongsToQos2(header)) {
-    return RecordRefused(connection_, type == Type::kPublish ? 1 : 0,
-                         "it has QoS 2, and its client has left before CONNACK");
-  }
+  if (type >= Type::kPubrec && type <= Type::kPubcomp && IgnoresQos2()) return;
   if (type == Type::kPublish) return OnPublish(header.first, body);
   if (type == Type::kPingreq && body.empty())
     return connection_.Send(PacketWriter(Type::kPingresp));
@@ -372,6 +377,8 @@ void MqttSession::OnPublish(uint8_t first, const base::Bytes& body) {
   if (const std::optional<Error> error = ResolveAlias(&packet)) return refuse(*error);
   connection_.CountParsing(body.size() - packet.payload.size() +
                            (has_topic ? 0 : packet.topic.size()));
+  if (packet.qos == 2 && IgnoresQos2())
+    return RecordRefused(connection_, 1, "it has QoS 2, and its client has left before CONNACK");
   if (std::ranges::count(will_topics_, packet.topic) > 0) return PublishAfterWills(first, body);
   if (packet.payload.size() > connection_.config().message_bytes_max)
     return refuse({Reason::kTooLarge, "the message is larger than max_message_size"});

@@ -76,10 +76,11 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void LoadInTurn(Directory::Bindings bindings, size_t next, base::Callback<void()> then);
   bool HasRoomToResume();
   QueueAccess::Needs NeedsOfSubscriptions() const;
-  void Take(std::optional<Will> will);
+  void Take(std::optional<Will> will, uint64_t confirmed_version = 0);
   void OnTaken(Claimed claimed);
   void Resume(std::vector<Part> parts);
   void CheckQueue(const Part& part);
+  bool IgnoresQos2() const;
   void DeleteOldQueues(uint8_t qos);
   void ResumeQueues(uint8_t qos, std::vector<Subscription> shared);
   std::optional<Error> ResolveAlias(Publish* packet);

@@ -456,21 +456,40 @@ class OneNode(MqttTest):
         self.connect(node).publish("t", b"end")
         self.assertEqual(payloads(self.connect(node, "reader", **STORED).receive_until(b"end")), [b"once"])
 
+    @staticmethod
+    def abandon(node, client_id, clean, packets):
+        """Sends a client's earlier attempt of version 3.1.1, which the node sees only after the client has closed it."""
+        texts = b"".join(map(mqtt.string, (client_id, *mqtt.ADMIN)))
+        node.group.freeze()
+        try:
+            with socket.create_connection(("127.0.0.1", node.mqtt_port)) as earlier:
+                earlier.sendall(mqtt.packet("CONNECT", mqtt.string("MQTT") + bytes([4, 0xc0 | 2 * clean, 0, 0]) + texts) + packets)
+                return earlier.getsockname()[1]
+        finally:
+            node.group.thaw()
+
     def test_an_abandoned_connection_does_not_repeat_a_completed_exchange(self):
         node = self.start()
         reader = self.subscriber(node, "t")
         writer = self.connect(node, "writer", version=4, clean=False)
         writer.publish("t", b"once", 2)
         writer.disconnect()
-        node.group.freeze()
-        try:  # The client's earlier attempt, which a stalled node executes last.
-            with socket.create_connection(("127.0.0.1", node.mqtt_port)) as earlier:
-                texts = b"".join(map(mqtt.string, ("writer", *mqtt.ADMIN)))
-                earlier.sendall(mqtt.packet("CONNECT", mqtt.string("MQTT") + bytes([4, 0xc0, 0, 0]) + texts)
-                                + writer.encode_publish("t", b"once", 2, packet_id=1) + writer.encode_publish("t", b"end", 0))
-        finally:
-            node.group.thaw()
+        self.abandon(node, "writer", False, writer.encode_publish("t", b"once", 2, packet_id=1) + writer.encode_publish("t", b"end", 0))
         self.assertEqual(payloads(reader.receive_until(b"end")), [b"once"])
+
+    def test_an_abandoned_connection_does_not_end_a_stored_session(self):
+        node = self.start()
+        self.subscriber(node, "t", "device", **STORED).disconnect()
+        writer = self.connect(node, version=4)
+        writer.publish("t", b"kept", 2)
+        port = self.abandon(node, "device", True, b"")
+        await_that(lambda: any("connection.closed" in line and f":{port}" in line for line in node.log().splitlines()),
+                   "the node has ended that connection")
+        self.abandon(node, "sensor", True, writer.encode_publish("t", b"end", 1, packet_id=1))  # It ends no session.
+        device = self.connect(node, "device", **STORED)
+        self.assertTrue(device.has_session)
+        self.assertEqual(payloads(device.receive_until(b"end")), [b"kept"])
+        self.assertFalse(self.connect(node, "device", clean=True).has_session)
 
     def test_a_retained_message_is_routed_although_its_connection_is_reset(self):
         node = self.start()
