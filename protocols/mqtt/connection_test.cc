@@ -147,5 +147,26 @@ TEST_F(MqttConnectionTest, ALaterMessageDoesNotHideALostAcknowledgement) {
   EXPECT_EQ(TakeTypes(OpenStored("device")), (std::vector{kConnack, kPublish}));  // The second.
 }
 
+TEST_F(MqttConnectionTest, ASlowCleanStartLeavesTheQueueOfALaterSession) {
+  HoldChanges();
+  Connection* const slow = Open("device");
+  Store faster_node;
+  faster_node.Begin(&broker_.platform(), {});
+  bool is_taken = false;
+  faster_node.Take(
+      "/",
+      {.client_id = "device", .connection = 1000, .expiry_seconds = 60, .evicted = [](Eviction) {}},
+      [&is_taken](const absl::StatusOr<Claimed>& claimed) { is_taken = claimed.ok(); });
+  broker_.Run();
+  EXPECT_TRUE(is_taken);
+  const std::string queue = QueueOfSession("device", 1);
+  broker_.Apply(cluster::DeclareQueue{.vhost = "/", .name = queue});
+  ApplyChanges();
+  EXPECT_TRUE(slow->IsOver());
+  EXPECT_NE(broker_.platform().topology()->FindVhost("/")->FindQueue(queue), nullptr);
+  faster_node.Stop();
+  broker_.Run();
+}
+
 }  // namespace
 }  // namespace warren::broker::mqtt

@@ -200,7 +200,7 @@ void MqttSession::OnTaken(Claimed claimed) {
     const bool resumes =
         claimed.past == Claimed::Past::kResumed ||
         (claimed.past == Claimed::Past::kNone && (is_stored_queue(0) || is_stored_queue(1)));
-    if (!resumes) return DeleteOldQueues(0);
+    if (!resumes) return EndOldSession();
     doubt_ = claimed.doubt;
     Resume(claimed.parts);
   });
@@ -250,23 +250,39 @@ void MqttSession::CheckQueue(const Part& part) {
                            absl::StrCat("the session has lost its queue '", name, "'")));
 }
 
+// On a slow node, the queues may belong to a later session. They do not if this connection can
+// still write to its session after it has chosen them.
+void MqttSession::EndOldSession() {
+  std::vector<QueuePointer> queues;
+  for (uint8_t qos = 0; qos < kQueuesOfSession; ++qos) {
+    if (QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos)))
+      queues.push_back(std::move(queue));
+  }
+  if (queues.empty()) return DeleteOldQueues({});
+  SetPart(kNoWillPart, std::nullopt, [this, queues](const auto&) { DeleteOldQueues(queues); });
+}
+
 // The Declarer would refuse an exclusive queue of the earlier connection.
-void MqttSession::DeleteOldQueues(uint8_t qos) {
+void MqttSession::DeleteOldQueues(std::vector<QueuePointer> queues) {
   connection_.OnOpeningStep();
-  if (qos == kQueuesOfSession) {
+  std::erase_if(queues, [this](const QueuePointer& each) {  // It may have ended with its owner.
+    const QueuePointer current = FindQueue(each->name);
+    return current == nullptr || current->group != each->group;
+  });
+  if (queues.empty()) {
     subscriptions_ = Subscriptions();
     ChargeSubscriptions();
     farewell_.sends_will = true;
     connection_.Accept(/*has_session=*/false);
     return sender_.Start();
   }
-  QueuePointer queue = FindQueue(QueueOfSession(connection_.client_id(), qos));
-  if (queue == nullptr) return DeleteOldQueues(qos + 1);
+  QueuePointer queue = std::move(queues.back());
+  queues.pop_back();
   connection_.platform().directory->DeleteQueueAs(
       connection_.user(), std::move(queue), {},
-      Guard([this, qos](const DirectoryResult<MessagesGone>& result) {
+      Guard([this, queues = std::move(queues)](const DirectoryResult<MessagesGone>& result) {
         const Refusal refusal = RefusalOf(result);
-        refusal ? connection_.Fail(*refusal) : DeleteOldQueues(qos + 1);
+        refusal ? connection_.Fail(*refusal) : DeleteOldQueues(queues);
       }));
 }
 

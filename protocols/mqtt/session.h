@@ -81,7 +81,8 @@ class MqttSession final : public ClientChannel, private RelayReader::Listener {
   void Resume(std::vector<Part> parts);
   void CheckQueue(const Part& part);
   bool IgnoresQos2() const;
-  void DeleteOldQueues(uint8_t qos);
+  void EndOldSession();
+  void DeleteOldQueues(std::vector<QueuePointer> queues);
   void ResumeQueues(uint8_t qos, std::vector<Subscription> shared);
   std::optional<Error> ResolveAlias(Publish* packet);
   void PublishAfterWills(uint8_t first, const base::Bytes& body);
