@@ -41,13 +41,23 @@ bool HasSubscriptions(const VhostContext& context, std::string_view client_id) {
          HasShares(context, client_id);
 }
 
+std::vector<QueuePointer> StoredQueuesOf(const VhostContext& context, std::string_view client_id) {
+  std::vector<QueuePointer> queues;
+  for (const uint8_t qos : {uint8_t{0}, uint8_t{1}}) {
+    QueuePointer queue = context.FindQueue(QueueOfSession(client_id, qos));
+    if (queue != nullptr && !queue->owner) queues.push_back(std::move(queue));
+  }
+  return queues;
+}
+
 }  // namespace
 
 // ---- The connections of this node
 
 void Sessions::Take(Claim claim, AnswerFn<Claimed> done) {
   constexpr size_t kFreeWillBytes = 4096;  // A larger will counts like a message when it is stored.
-  if (claim.will && claim.will->message.size() > kFreeWillBytes) {
+  const bool is_repeated = claim.confirmed_version.value_or(0) != 0;
+  if (claim.will && claim.will->message.size() > kFreeWillBytes && !is_repeated) {
     if (const std::string why = context_.WhyWillStopped(*claim.will); !why.empty())
       return done(absl::ResourceExhaustedError("the will is too large while " + why));
     if (context_.quota != nullptr && context_.quota->limits_publishers())
@@ -72,13 +82,15 @@ absl::Status Sessions::Admit(const Claim& claim, const Table::Row* row) const {
       "the client id belongs to another user, and this one may not configure its queues");
 }
 
-// A connected session may have parts that this node has not read yet.
-bool Sessions::NeedsConfirmation(const Claim& claim, const Table::Row& row) const {
-  if (claim.confirmed_version.value_or(row.version()) == row.version()) return false;
-  const SessionRecord old = SessionRecord::Decode(row.value());
+// An imported session has only its queues. A connected one may have parts that are not read yet.
+bool Sessions::Endangers(const Claim& claim, const Table::Row* row) const {
+  const bool has_queues = !StoredQueuesOf(context_, claim.client_id).empty();
+  if (row == nullptr) return has_queues && (claim.is_clean || claim.expiry_seconds == 0);
+  const SessionRecord old = SessionRecord::Decode(row->value());
   return OfflineFor(claim.client_id) < ExpiryOf(old) &&
          (claim.is_clean || claim.expiry_seconds < old.expiry_seconds) &&
-         (old.is_connected() || HasRowsWith(context_, RowPrefix(kPartRow, claim.client_id)));
+         (has_queues || old.is_connected() ||
+          HasRowsWith(context_, RowPrefix(kPartRow, claim.client_id)));
 }
 
 void Sessions::DropCancelledWill(std::string_view client_id, SessionRecord* record,
@@ -100,9 +112,10 @@ void Sessions::TryToTake(uint64_t connection, AnswerFn<Claimed> done) {
     locals_.erase(connection);
     return done(status);
   }
-  if (row != nullptr && NeedsConfirmation(claim, *row)) {
+  const uint64_t seen = row == nullptr ? UINT64_MAX : row->version();
+  if (claim.confirmed_version.value_or(seen) != seen && Endangers(claim, row)) {
     locals_.erase(connection);
-    return done(Claimed{.version_to_confirm = row->version()});
+    return done(Claimed{.version_to_confirm = seen});
   }
   Table::Change change;
   change.Require(key, row == nullptr ? 0 : row->version());
@@ -414,10 +427,7 @@ void Sessions::Advance(const Table::Row& row, SessionRecord record, AnswerFn<Don
   std::vector<QueuePointer> queues;
   if (record.is_ending) {
     change.EraseAll(RowPrefix(kPartRow, client_id));
-    for (const uint8_t qos : {uint8_t{0}, uint8_t{1}}) {
-      QueuePointer queue = context_.FindQueue(QueueOfSession(client_id, qos));
-      if (queue != nullptr && !queue->owner) queues.push_back(std::move(queue));
-    }
+    queues = StoredQueuesOf(context_, client_id);
   }
   const bool is_erased = record.is_ending && queues.empty();
   is_erased ? change.Erase(row.key()) : change.Put(row.key(), record.Encode());

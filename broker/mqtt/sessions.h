@@ -69,7 +69,7 @@ class Sessions {
   using Ids = std::set<std::string, std::less<>>;
 
   absl::Status Admit(const Claim& claim, const Table::Row* row) const;
-  bool NeedsConfirmation(const Claim& claim, const Table::Row& row) const;
+  bool Endangers(const Claim& claim, const Table::Row* row) const;
   void DropCancelledWill(std::string_view client_id, SessionRecord* record,
                          Table::Change* change) const;
   void TryToTake(uint64_t connection, AnswerFn<Claimed> done);

@@ -304,6 +304,7 @@ class OneNode(MqttTest):
             "bindings": [{"vhost": "/", "source": "amq.topic", "destination": name, "destination_type": "queue",
                           "routing_key": "v1.0.*", "arguments": {}}]})[0], 300)
         self.connect(node).publish("v1.0/a", b"waits")
+        self.await_end(node, self.abandon(node, "old", True, b""))
         client = self.connect(node, "old", version=4, clean=False)
         self.assertEqual((client.has_session, client.receive()[3:5]), (True, ("v1.0/a", b"waits")))
 
@@ -468,6 +469,11 @@ class OneNode(MqttTest):
         finally:
             node.group.thaw()
 
+    @staticmethod
+    def await_end(node, port):
+        await_that(lambda: any("connection.closed" in line and f":{port}" in line for line in node.log().splitlines()),
+                   "the node has ended that connection")
+
     def test_an_abandoned_connection_does_not_repeat_a_completed_exchange(self):
         node = self.start()
         reader = self.subscriber(node, "t")
@@ -482,9 +488,7 @@ class OneNode(MqttTest):
         self.subscriber(node, "t", "device", **STORED).disconnect()
         writer = self.connect(node, version=4)
         writer.publish("t", b"kept", 2)
-        port = self.abandon(node, "device", True, b"")
-        await_that(lambda: any("connection.closed" in line and f":{port}" in line for line in node.log().splitlines()),
-                   "the node has ended that connection")
+        self.await_end(node, self.abandon(node, "device", True, b""))
         self.abandon(node, "sensor", True, writer.encode_publish("t", b"end", 1, packet_id=1))  # It ends no session.
         device = self.connect(node, "device", **STORED)
         self.assertTrue(device.has_session)
