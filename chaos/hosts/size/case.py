@@ -155,7 +155,7 @@ class Run:
                 await traffic.await_confirms()
                 self.doubled += await traffic.drain()
         self.ledgers.append(traffic.ledger)
-        self.of_mqtt += devices.faults
+        self.of_mqtt += [f"during the {name}: {fault}" for fault in devices.faults]
         await self.pair.active.ctl("clear_policy", name)
 
     async def stop(self, node):
