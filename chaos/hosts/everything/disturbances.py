@@ -130,6 +130,8 @@ def corrected_clock(operator):
     """Machines boot with a wrong clock. A whole site cannot tell a clock that is ahead from a long outage."""
     site = operator.site()
     nodes, ahead = operator.random.choice(((site.nodes, -HOUR), (site.nodes[:1], -HOUR), (site.nodes[:1], HOUR)))
+    if ahead > 0 and not site.is_redundant():  # After the loss of a majority, one node can be the whole site.
+        ahead = -HOUR
     operator.note(f"{' '.join(node.name for node in nodes)} by {ahead:+d} s")
     site.kill(range(len(nodes)))
     try:
