@@ -101,9 +101,10 @@ void Session::Impl::Reconcile(ConsumerNumber number, const KnownConsumer* known,
     return;
   }
   OnConsumer({.consumer = number, .kind = known->active ? Kind::kActive : Kind::kInactive});
-  if (consumer.drain != SessionNumber() && consumer.drain <= applied) {
-    OnConsumer({.consumer = number, .kind = Kind::kDrained});
-  }
+  // The answer to a drain was lost, and its messages may still come again. The answer to another
+  // drain follows them.
+  if (consumer.drain != SessionNumber() && consumer.drain <= applied)
+    return GrantCredit(number, 0, /*drain=*/true);
   RepairCredit(number, *known);
 }
 

@@ -296,6 +296,36 @@ TEST_F(SessionTest, LostEventsAreReplacedWhenAttaching) {
   EXPECT_EQ(listener_.consumers.back(), queue::ConsumerEventKind::kTimedOut);
 }
 
+// Otherwise the client would take the queue for empty, and get messages without credit.
+TEST_F(SessionTest, DrainEndsAfterItsMessagesAlthoughTheirOutcomeWasLost) {
+  AttachWithConsumer(0);
+  session_->GrantCredit(kConsumer, 5, /*drain=*/true);
+  session_->Flush();
+  session_->OnNode(NodeId(1), NodeNews::kSuspected);
+  host_.Take();
+  listener_.consumers.clear();
+
+  Attached(NodeId(2), 2, 2, {{.consumer = kConsumer}});
+  EXPECT_TRUE(listener_.consumers.empty());
+  ASSERT_EQ(host_.sent.size(), 1u);
+  const auto& drain = std::get<queue::GrantCredit>(host_.sent[0].parsed);
+  EXPECT_TRUE(drain.drain);
+  EXPECT_EQ(drain.credit, 0u);
+
+  Outcome messages = Next(2, 2);
+  messages.deliveries = {
+      {.consumer = kConsumer, .again = true, .messages = {{.key = OrderKey(7)}}}};
+  Hear(NodeId(2), std::move(messages));
+  EXPECT_EQ(listener_.delivered.back().key, OrderKey(7));
+  EXPECT_TRUE(listener_.consumers.empty());
+
+  Outcome end = Next(2, 3);
+  end.applied = SessionNumber(3);
+  end.consumers = {{.consumer = kConsumer, .kind = queue::ConsumerEventKind::kDrained}};
+  Hear(NodeId(2), std::move(end));
+  EXPECT_EQ(listener_.consumers, std::vector{queue::ConsumerEventKind::kDrained});
+}
+
 TEST_F(SessionTest, GapInTheOutcomesCausesAnAttachment) {
   Attached(NodeId(1), 1, 0);
   host_.Take();
