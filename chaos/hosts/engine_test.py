@@ -195,6 +195,25 @@ class NodeTest(unittest.TestCase):
             self.assertEqual([*data.iterdir()], [])
             self.assertEqual([path.name for path in logs.iterdir()], ["control"])
 
+    def test_only_an_exit_because_of_planted_damage_is_no_crash(self):
+        network = types.SimpleNamespace(address=lambda _: "127.0.0.1", peer_address=lambda _: "127.0.0.1",
+                                        inside=lambda _: [], has_proxies=False)
+        start, damage = '{"event":"config.read"}\n', '{"event":"disk.failed","reason":"DATA_LOSS: a checksum"}\n'
+
+        def crashed(log=start + damage, code=1, is_planted=True):
+            with tempfile.TemporaryDirectory() as folder:
+                node = nodes.Node(folder, 1, network, None, {}, nodes.Machine())
+                node.has_damaged_files = is_planted
+                node._process = types.SimpleNamespace(poll=lambda: code, returncode=code)
+                node._log.write_text(log)
+                return node.crashed()
+
+        self.assertFalse(crashed())
+        self.assertTrue(crashed(is_planted=False))
+        self.assertTrue(crashed(code=-6))
+        self.assertTrue(crashed(log=start + damage + start))
+        self.assertTrue(crashed(log=start + damage.replace("DATA_LOSS", "INTERNAL")))
+
     def test_a_node_that_has_just_started_keeps_its_descriptors_until_it_is_loaded(self):
         node = nodes.Node.__new__(nodes.Node)
         program = "import sys, threading; threading.Thread(target=sys.stdin.read).start()"

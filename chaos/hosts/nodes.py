@@ -80,6 +80,7 @@ class Node(Member):
         self._process = None
         self._may_fail = False  # Its disk has failed since its last start.
         self._has_crashed = False
+        self.has_damaged_files = False  # A fault has changed them. The node may find that long after its start.
         if machine.faulty_disk:
             self._disk.mkdir()
             self.set_disk()
@@ -279,9 +280,16 @@ class Node(Member):
 
     def crashed(self):
         """Returns whether a process of this node has crashed. Signals and failures that tests cause do not count."""
-        if self._process.poll() not in (None, 0, -signal.SIGKILL, -signal.SIGTERM) and not self._may_fail:
+        if (self._process.poll() not in (None, 0, -signal.SIGKILL, -signal.SIGTERM) and not self._may_fail
+                and not self._has_stopped_at_damage()):
             self._has_crashed = True
         return self._has_crashed
+
+    def _has_stopped_at_damage(self):
+        if not self.has_damaged_files or self._process.returncode != _ERROR_EXIT:
+            return False
+        last_run = self._log.read_text(errors="replace").rpartition('"event":"config.read"')[2]
+        return '"event":"disk.failed","reason":"DATA_LOSS' in last_run
 
     def serves(self):
         """Returns whether the node is ready for clients, according to its health check."""

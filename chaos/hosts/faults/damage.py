@@ -1,7 +1,7 @@
 """Stops nodes, damages their files, and starts them again.
 
 A node may refuse to start with damaged files. Then its data is deleted, as an operator would do, if the other
-nodes are a majority."""
+nodes are a majority. A node that finds the damage later may exit with `disk.failed`, which is no crash."""
 
 import os
 
@@ -54,6 +54,7 @@ def inject(fault):
     try:
         for node in nodes:
             files = [path for path in node.files(options.files) if path.stat().st_size > 0]
+            node.has_damaged_files = True
             for _ in range(options.times if files else 0):
                 _damage(fault.random.choice(files), options.how, fault.random)
     finally:
