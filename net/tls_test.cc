@@ -197,6 +197,7 @@ TEST_F(TlsTest, InvalidHandshakeClosesTheConnection) {
 TEST_F(TlsTest, TlsHandshakeHasItsOwnDeadline) {
   sockets_.tls_handshake_timeout = absl::Milliseconds(50);
   TestServer server(sockets_, tls_);
+  server.StartClock();
   TestClient client(server.port());
   EXPECT_EQ(client.Receive(1), "");
   EXPECT_EQ(server.counters(0).handshakes_failed, 1u);
@@ -223,6 +224,7 @@ TEST_F(TlsTest, TlsDeadlineAppliesBehindAProxy) {
   sockets_.handshake_timeout = absl::Minutes(10);
   sockets_.proxy_protocol = true;
   TestServer server(sockets_, tls_);
+  server.StartClock();
   TestClient client(server.port());
   ASSERT_TRUE(client.Send("PROXY TCP4 10.1.2.3 10.0.0.1 5 6\r\n"));
   EXPECT_EQ(client.Receive(1), "");

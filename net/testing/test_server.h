@@ -48,7 +48,9 @@ class TestServer {
 
   uint16_t port() const { return listeners_.reports()[0].port; }
   EchoWorld& world() { return world_; }
+  // The server's clock stands still, so that a slow machine reaches no deadline. These two move it.
   void SkipSeconds(int seconds) { clock_.skipped_seconds += seconds; }
+  void StartClock() { clock_.is_running = true; }
   TlsSlot& tls() { return *tls_; }
   SocketPlan& plan() { return plan_; }  // Change it only on the loop's thread.
   LoopThread& thread(size_t loop) { return *threads_[loop]; }
@@ -63,10 +65,13 @@ class TestServer {
 
   struct SkippingClock final : base::Clock {
     base::MonotonicTime Now() const override {
-      return base::SystemClock().Now() + absl::Seconds(skipped_seconds.load());
+      return (is_running ? base::SystemClock().Now() : start) +
+             absl::Seconds(skipped_seconds.load());
     }
     absl::Time WallNow() const override { return base::SystemClock().WallNow(); }
+    const base::MonotonicTime start = base::SystemClock().Now();
     std::atomic<int> skipped_seconds = 0;
+    std::atomic<bool> is_running = false;
   };
 
   SkippingClock clock_;
