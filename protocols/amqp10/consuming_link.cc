@@ -150,6 +150,20 @@ void ConsumingLink::Work() {
     SendFlow({.is_active = told_active_});
 }
 
+// Other consumers may already have later messages, and only a redelivery may arrive after these.
+// A stream has no such competitors, nor has a single active consumer until it ends. A delayed retry
+// must not hold back a message that nobody has seen, since it could expire meanwhile.
+void ConsumingLink::ReturnReady(size_t keep) {
+  if (ready().size() <= keep) return;
+  const Consumer* const consumer = FindConsumer();
+  if (consumer != nullptr) queue_ = consumer->handle()->queue();  // Policies may have changed.
+  const queue::QueueConfig& config = queue_->config;
+  const bool is_alone = ReadsStream() || (config.single_active_consumer && consumer != nullptr);
+  const bool delays = config.delayed_retry == queue::DelayedRetry::kAll ||
+                      config.delayed_retry == queue::DelayedRetry::kReturned;
+  ReturnReady(keep, is_alone || delays ? queue::Verdict::kUndelivered : queue::Verdict::kReturn);
+}
+
 void ConsumingLink::ReturnReady(size_t keep, queue::Verdict verdict) {
   std::vector<uint64_t> tags;
   while (ready().size() > keep) tags.push_back(TakeLast().tag);

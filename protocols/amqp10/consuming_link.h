@@ -12,7 +12,7 @@
 namespace warren::broker::amqp10_protocol {
 
 // Passes the client's credit on to a consumer. If the client lowers its credit, the messages that
-// are already on their way return to the queue, in order and without counting as delivered.
+// are already on their way return to the queue, in order and without counting as failed.
 class ConsumingLink final : public SendingLink {
  public:
   ConsumingLink(Session* session, const Attach& attach);
@@ -44,7 +44,8 @@ class ConsumingLink final : public SendingLink {
   Consumer* FindConsumer() const { return session().subscriber().Find(options_.tag); }
   void ContinueDrain(Consumer* consumer, uint32_t wanted);
   void ContinueEcho(const Consumer* consumer);
-  void ReturnReady(size_t keep, queue::Verdict verdict = queue::Verdict::kUndelivered);
+  void ReturnReady(size_t keep);
+  void ReturnReady(size_t keep, queue::Verdict verdict);
   void Resume();
   void ConfirmSettlement(DeliveryRange range, Code outcome, uint32_t late_before);
 

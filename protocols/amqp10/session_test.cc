@@ -53,8 +53,8 @@ class Amqp10SessionTest : public ::testing::Test {
     old_.Send(1, get);
     return old_.NextMessage();
   }
-  void Fill(int messages) {
-    for (int i = 0; i < messages; ++i) old_.Publish(1, "", "q", absl::StrCat("m", i));
+  void Fill(int messages, const std::string& queue = "q") {
+    for (int i = 0; i < messages; ++i) old_.Publish(1, "", queue, absl::StrCat("m", i));
   }
 
   std::string Send(const std::string& text) { return client_->Send(text); }
@@ -382,11 +382,71 @@ TEST_F(Amqp10SessionTest, ADrainDoesNotOvertakeARelease) {
   EXPECT_EQ(Bodies(), "m0 m0 ");
 }
 
-TEST_F(Amqp10SessionTest, MessagesForWithdrawnCreditReturnInOrderAndUncounted) {
+TEST_F(Amqp10SessionTest, UnsentMessagesAreMarkedSinceAnotherConsumerMayHaveLaterOnes) {
+  for (const std::string& stop : {FlowOf(1, 0), std::string("@detach [ 1 true")}) {
+    Connect("'client", /*window=*/1);
+    Fill(3);
+    AttachReceiver("'/queues/q", "1 -");
+    Send("@flow [ 0 1 0 10000 1 0 2");
+    EXPECT_EQ(GetWithAmqp091("q").value().body, "m2");
+    EXPECT_THAT(Send(stop), Not(HasSubstr("@transfer")));
+    const testing::HeardMessage late = GetWithAmqp091("q").value();
+    EXPECT_EQ(late.body, "m1");
+    EXPECT_TRUE(late.redelivered) << stop;
+  }
+}
+
+TEST_F(Amqp10SessionTest, MessagesForWithdrawnCreditReturnInOrderAndHaveNotFailed) {
+  Declare("strict", {{"x-queue-type", "quorum"}, {"x-delivery-limit", 0}});
+  Connect("'client", /*window=*/1);
+  Fill(4, "strict");
+  AttachReceiver("'/queues/strict");
+  Send("@flow [ 0 1 0 10000 1 0 4");
+  Send(FlowOf(1, 0));
+  EXPECT_THAT(Send(FlowOf(1, 3)), HasSubstr("@header [ false - - false 0 ]"));
+  EXPECT_EQ(Bodies(), "m0 m1 m2 m3 ");
+}
+
+TEST_F(Amqp10SessionTest, UnsentMessagesDoNotWaitForADelayedRetry) {
+  for (const char* const type : {"all", "returned", "failed"}) {
+    Declare(type, {{"x-queue-type", "quorum"},
+                   {"x-delayed-retry-type", type},
+                   {"x-delayed-retry-min", 3'600'000}});
+    for (const std::string& stop : {FlowOf(1, 0), std::string("@detach [ 1 true")}) {
+      Connect("'client", /*window=*/1);
+      Fill(2, type);
+      AttachReceiver(absl::StrCat("'/queues/", type), "1 -");
+      Send("@flow [ 0 1 0 10000 1 0 2");
+      Send(stop);
+      EXPECT_EQ(GetWithAmqp091(type).value().body, "m1") << type << stop;
+    }
+  }
+}
+
+TEST_F(Amqp10SessionTest, UnsentMessagesOfARevokedSingleActiveConsumerAreMarked) {
+  Declare("single", {{"x-single-active-consumer", true}});
+  Connect("'client", /*window=*/1);
+  Fill(2, "single");
+  AttachReceiver("'/queues/single", "1 -");
+  Send("@flow [ 0 1 0 10000 1 0 2");
+  amqp::BasicConsume next = {};
+  next.queue = "single";
+  old_.Call<amqp::BasicConsumeOk>(1, next);
+  broker_.backend.Forbid(Right::kRead, "single");
+  ++broker_.backend.version;
+  client_->connection().OnPermissionsChanged();
+  EXPECT_THAT(client_->Take(), HasSubstr("amqp:unauthorized-access"));
+  const testing::HeardMessage unsent = old_.NextMessage().value();
+  EXPECT_EQ(unsent.body, "m1");
+  EXPECT_TRUE(unsent.redelivered);
+}
+
+TEST_F(Amqp10SessionTest, UnsentMessagesOfASingleActiveConsumerReturnInOrderAndUnmarked) {
+  Declare("single", {{"x-single-active-consumer", true}});
   for (const char* const modes : {"- -", "1 -"}) {
     Connect("'client", /*window=*/1);
-    Fill(4);
-    AttachReceiver("'/queues/q", modes);
+    Fill(4, "single");
+    AttachReceiver("'/queues/single", modes);
     Send("@flow [ 0 1 0 10000 1 0 4");
     EXPECT_EQ(Bodies(), "m0 ");
     EXPECT_THAT(Send(FlowOf(1, 0, "false true")),
@@ -395,7 +455,7 @@ TEST_F(Amqp10SessionTest, MessagesForWithdrawnCreditReturnInOrderAndUncounted) {
     EXPECT_EQ(Bodies(), "m0 m1 m2 m3 ");
     Send("@disposition [ true 0 4294967295 true @accepted [ ]");
     Send("@detach [ 1 true");
-    EXPECT_EQ(broker_.Ready("q"), 0u);
+    EXPECT_EQ(broker_.Ready("single"), 0u);
   }
 }
 
