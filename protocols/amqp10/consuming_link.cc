@@ -155,10 +155,12 @@ void ConsumingLink::Work() {
 // must not hold back a message that nobody has seen, since it could expire meanwhile.
 void ConsumingLink::ReturnReady(size_t keep) {
   if (ready().size() <= keep) return;
-  const Consumer* const consumer = FindConsumer();
-  if (consumer != nullptr) queue_ = consumer->handle()->queue();  // Policies may have changed.
-  const queue::QueueConfig& config = queue_->config;
-  const bool is_alone = ReadsStream() || (config.single_active_consumer && consumer != nullptr);
+  const std::shared_ptr<const Topology> topology = session().platform().topology();
+  const VhostView* const vhost = topology->FindVhost(queue_->vhost);
+  const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue_->name);
+  const queue::QueueConfig& config = (now != nullptr ? *now : queue_)->config;  // Policies change.
+  const bool is_alone =
+      ReadsStream() || (config.single_active_consumer && FindConsumer() != nullptr);
   const bool delays = config.delayed_retry == queue::DelayedRetry::kAll ||
                       config.delayed_retry == queue::DelayedRetry::kReturned;
   ReturnReady(keep, is_alone || delays ? queue::Verdict::kUndelivered : queue::Verdict::kReturn);

@@ -423,6 +423,22 @@ TEST_F(Amqp10SessionTest, UnsentMessagesDoNotWaitForADelayedRetry) {
   }
 }
 
+TEST_F(Amqp10SessionTest, UnsentMessagesDoNotWaitForADelayedRetryThatWasSetAfterTheAttach) {
+  Declare("late", {{"x-queue-type", "quorum"}});
+  Connect("'client", /*window=*/1);
+  Fill(2, "late");
+  AttachReceiver("'/queues/late", "1 -");
+  Send("@flow [ 0 1 0 10000 1 0 2");
+  const amqp::Table retry = {{"delayed-retry-type", "all"}, {"delayed-retry-min", 3'600'000}};
+  broker_.Apply(cluster::PutPolicy{
+      .policy = {.vhost = "/", .name = "retry", .pattern = "late", .definition = retry}});
+  broker_.backend.Forbid(Right::kRead, "late");
+  ++broker_.backend.version;
+  client_->connection().OnPermissionsChanged();
+  EXPECT_THAT(client_->Take(), HasSubstr("amqp:unauthorized-access"));
+  EXPECT_EQ(broker_.Ready("late"), 1u);
+}
+
 TEST_F(Amqp10SessionTest, UnsentMessagesOfARevokedSingleActiveConsumerAreMarked) {
   Declare("single", {{"x-single-active-consumer", true}});
   Connect("'client", /*window=*/1);
