@@ -74,7 +74,9 @@ absl::StatusOr<reports::Consumer> FindConsumer(const Context& context, const std
 
 absl::Status CancelConsumer(const Context& context, const reports::Consumer& consumer) {
   const api::Consumer& row = consumer.row();
-  if (consumer.channel().row().number() == 0 && !consumer.channel().connection_name().empty()) {
+  // A session of AMQP 1.0 can have the number 0 too, but its consumers report their progress.
+  if (consumer.channel().row().number() == 0 && !consumer.channel().connection_name().empty() &&
+      !row.has_messages_unacknowledged()) {
     return absl::FailedPreconditionError(
         absl::StrCat("the stream protocol cannot cancel a single consumer; close the connection '",
                      consumer.channel().connection_name(), "' instead"));

@@ -177,6 +177,10 @@ class Client:
         self._detach(handle)
         return outcome
 
+    def hold(self, address):
+        """Receives a message, and neither settles it nor detaches."""
+        self._take(self._attach(address, receives=True))
+
     def receive(self, address, outcome=Described(ACCEPTED, []), filters=None):
         handle = self._attach(address, True, filters)
         found = self._take(handle)

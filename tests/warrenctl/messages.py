@@ -1,5 +1,6 @@
 """Tests of list_dead_letters, redrive, find_message and cancel_consumer, and of their HTTP routes."""
 
+import contextlib
 import json
 import pathlib
 import shutil
@@ -10,7 +11,7 @@ import time
 import unittest
 import urllib.parse
 
-from tests.harness import programs
+from tests.harness import amqp10, programs
 from tests.harness.amqp.wire import Value
 from tests.harness.ports import free_port
 from tests.harness.stream_app import StreamApp
@@ -370,6 +371,17 @@ class OtherProtocolsTest(MessageCase):
     def cancel(self, code=0):
         [row] = await_that(lambda: self.node.rows("list_consumers"), "the consumer is listed")
         return self.node.ctl("cancel_consumer", row["channel_pid"], row["consumer_tag"], code=code)
+
+    def test_an_amqp10_consumer_on_channel_0_is_told(self):
+        self.vhost = "/"
+        self.node = self.enterContext(Node())
+        self.declare("work")
+        self.client().publish_confirmed("work", [b"one"])
+        client = self.enterContext(contextlib.closing(amqp10.Client(self.node)))
+        client.hold("/queues/work")
+        self.cancel()
+        self.assertIn("an operator has cancelled the consumer", str(client.next(amqp10.DETACH).fields))
+        self.await_lengths("messages_ready", work=1)
 
     def test_a_stomp_client_is_told_and_a_stream_client_is_refused(self):
         port = free_port()
