@@ -56,9 +56,6 @@ class Session(asyncio.Protocol):
         self._write(b"".join(wire.transfer(_SENDER, self._sent + at, wire.durable(body)) for at, body in enumerate(bodies)))
         self._sent += len(bodies)
 
-    def credit(self):
-        return max(0, self._count_max - self._count)
-
     def set_credit(self, credit, drains=False):
         self._count_max, self.is_draining = max(self._count_max, self._count + credit), drains
         self._flow(_RECEIVER, self._count, credit, None, drains)
@@ -186,15 +183,13 @@ class Publisher(_Worker):
 
 
 class Consumer(_Worker):
-    """Accepts each message. Changes its credit, and often drains. `fault` is what a wrong answer counts as.
-
-    It lowers its credit only if it `is_alone`. Otherwise the queue would give older messages to the other consumers."""
+    """Accepts each message. Raises and lowers its credit, and often drains. `fault` is what a wrong answer counts as."""
 
     drain_seconds_max = 30  # Must be longer than any fault: a queue without a leader cannot say that it is empty.
 
-    def __init__(self, nodes, first, ledger, queue, credit, is_alone=False, fault="credit"):
+    def __init__(self, nodes, first, ledger, queue, credit, fault="credit"):
         super().__init__(nodes, first)
-        self._ledger, self._queue, self._credit, self._is_alone, self._fault = ledger, queue, credit, is_alone, fault
+        self._ledger, self._queue, self._credit, self._fault = ledger, queue, credit, fault
 
     async def work(self, channel):
         reception = Reception(self._ledger, self._queue)
@@ -207,8 +202,7 @@ class Consumer(_Worker):
         channel.on_excess = lambda what: self._ledger.fault(self._fault, f"a message of '{self._queue}' exceeds the {what}")
         await channel.attach(f"/queues/{self._queue}", receives=True)
         while not self.stops:
-            least = 0 if self._is_alone else channel.credit()
-            channel.set_credit(random.randint(least, self._credit), drains=random.randrange(3) == 0)
+            channel.set_credit(random.randint(0, self._credit), drains=random.randrange(3) == 0)
             deadline = time.monotonic() + self.drain_seconds_max
             while True:
                 await asyncio.sleep(0.02)

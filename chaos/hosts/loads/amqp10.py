@@ -20,7 +20,6 @@ async def prepare(site):
         publishers.append(clients.Publisher(site.nodes, number + 2, site.ledger, queue, rate))  # Its messages are converted.
         for first in (number, number + 1):
             publishers.append(amqp10.Publisher(site.nodes, first, site.ledger, queue, rate))
-        is_alone = number % 2 == 0
-        consumers += [amqp10.Consumer(site.nodes, number + each, site.ledger, queue, options.credit, is_alone)
-                      for each in range(1 if is_alone else 2)]
+        consumers += [amqp10.Consumer(site.nodes, number + each, site.ledger, queue, options.credit)
+                      for each in range(1 + number % 2)]
     return publishers, consumers
