@@ -20,17 +20,24 @@ absl::Status NoSuchConsumer(const ClusterReport& report, const std::string& chan
   return absl::NotFoundError(absl::StrCat("no ", consumer, "; list_consumers shows them"));
 }
 
-// The end of its last consumer deletes an auto-delete queue, with the messages.
+// The end of its last consumer deletes an auto-delete queue, with the messages. An exclusive queue
+// ends with its link or connection, and most protocols end these with the consumer.
 absl::Status CheckQueueStays(const Context& context, const reports::Consumer& consumer) {
   broker::QueuePointer queue;
   WARREN_RETURN_IF_ERROR(context.FindQueue(consumer.vhost(), consumer.row().queue_name(), &queue));
-  if (!queue->auto_delete) return absl::OkStatus();
+  if (!queue->auto_delete && !queue->owner) return absl::OkStatus();
   Question question;
   question.set_group(queue->group.value());
   const QueueFigures figures(context, question);
   const reports::QueueState* const state = figures.StateOf(*queue);
-  if (state != nullptr && (state->consumers() > 1 || state->messages() + state->delayed() == 0))
-    return absl::OkStatus();
+  if (state != nullptr && state->messages() + state->delayed() == 0) return absl::OkStatus();
+  if (queue->owner) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the exclusive queue '", queue->name,
+                     "' could be deleted with its messages, and no other client can consume them; "
+                     "if you can do without them, use close_connection"));
+  }
+  if (state != nullptr && state->consumers() > 1) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "the auto-delete queue '", queue->name,
       "' would be deleted with its messages; start another consumer first, or use delete_queue"));

@@ -148,7 +148,7 @@ class Client:
             if found.code in (DETACH, END, CLOSE):
                 raise ConnectionError(list(filter(None, found.fields)))
 
-    def _attach(self, address, receives, filters=None):
+    def attach(self, address, receives, filters=None):
         self._links += 1
         self._socket.sendall(attach(self._links, address, receives, filters=filters))
         self.next(ATTACH)
@@ -169,7 +169,7 @@ class Client:
 
     def send(self, address, message):
         """Returns the code of the outcome."""
-        handle = self._attach(address, receives=False)
+        handle = self.attach(address, receives=False)
         while self.next(FLOW).fields[4] is None:
             pass
         self._transfer(handle, message)
@@ -179,10 +179,10 @@ class Client:
 
     def hold(self, address):
         """Receives a message, and neither settles it nor detaches."""
-        self._take(self._attach(address, receives=True))
+        self._take(self.attach(address, receives=True))
 
     def receive(self, address, outcome=Described(ACCEPTED, []), filters=None):
-        handle = self._attach(address, True, filters)
+        handle = self.attach(address, True, filters)
         found = self._take(handle)
         self._socket.sendall(frame(DISPOSITION, [True, found.fields[1], None, True, outcome]))
         self._detach(handle)

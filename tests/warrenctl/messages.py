@@ -383,6 +383,18 @@ class OtherProtocolsTest(MessageCase):
         self.assertIn("an operator has cancelled the consumer", str(client.next(amqp10.DETACH).fields))
         self.await_lengths("messages_ready", work=1)
 
+    def test_a_consumer_whose_link_owns_a_queue_with_messages_is_not_cancelled(self):
+        self.vhost = "/"
+        self.node = self.enterContext(Node())
+        client = self.enterContext(contextlib.closing(amqp10.Client(self.node)))
+        client.attach("/topic/key", receives=True)
+        [queue] = self.node.rows("list_queues", "name")
+        self.client().publish_confirmed(queue["name"], [b"one"])
+        self.assertIn("could be deleted with its messages", self.cancel(code=69))
+        self.await_lengths("messages_ready", **{queue["name"]: 1})
+        self.node.ctl("purge_queue", queue["name"])
+        self.cancel()
+
     def test_a_stomp_client_is_told_and_a_stream_client_is_refused(self):
         port = free_port()
         self.vhost = "/"
