@@ -136,7 +136,7 @@ CommandGroup MessageCommands() {
                .run = RunFindMessage},
               Changes({.name = "cancel_consumer",
                        .help = "Cancel a consumer and requeue its unacknowledged messages. Refuses "
-                               "the last consumer of an auto-delete queue that has messages.",
+                               "if the queue has messages, and is exclusive or would be deleted.",
                        .arguments = {{"channel", "channel_pid, as list_consumers shows it"},
                                      {"tag", "the consumer's tag"}},
                        .done = "consumer '{tag}' of queue '{queue}' was cancelled",

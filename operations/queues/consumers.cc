@@ -1,6 +1,7 @@
 #include "operations/queues/consumers.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -21,7 +22,7 @@ absl::Status NoSuchConsumer(const ClusterReport& report, const std::string& chan
 }
 
 // The end of its last consumer deletes an auto-delete queue, with the messages. An exclusive queue
-// ends with its link or connection, and most protocols end these with the consumer.
+// ends with its link or connection, which the client may lose with its consumer.
 absl::Status CheckQueueStays(const Context& context, const reports::Consumer& consumer) {
   broker::QueuePointer queue;
   WARREN_RETURN_IF_ERROR(context.FindQueue(consumer.vhost(), consumer.row().queue_name(), &queue));
@@ -41,6 +42,30 @@ absl::Status CheckQueueStays(const Context& context, const reports::Consumer& co
   return absl::FailedPreconditionError(absl::StrCat(
       "the auto-delete queue '", queue->name,
       "' would be deleted with its messages; start another consumer first, or use delete_queue"));
+}
+
+absl::Status CheckProtocol(const Context& context, const reports::Consumer& consumer) {
+  const reports::Channel& channel = consumer.channel();
+  const auto refuse = [&channel](const char* protocol) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(protocol, " cannot cancel a single consumer; close the connection '",
+                     channel.connection_name(), "' instead"));
+  };
+  // A session of AMQP 1.0 can have the number 0 too, but its consumers report their progress.
+  if (channel.row().number() == 0 && !channel.connection_name().empty() &&
+      !consumer.row().has_messages_unacknowledged()) {
+    return refuse("the stream protocol");
+  }
+  Question question;
+  question.set_topic(Question::CONNECTIONS);
+  question.set_node(channel.node());
+  const ClusterReport report = context.AskAll(question);
+  for (const reports::Connection& each : report.all.connections()) {
+    if (each.row().pid() != channel.row().connection()) continue;
+    // MQTT would end the whole connection, and with a clean session all its queues.
+    return absl::StrContains(each.row().protocol(), "MQTT") ? refuse("MQTT") : absl::OkStatus();
+  }
+  return NoSuchConsumer(report, consumer.row().channel_pid(), consumer.row().consumer_tag());
 }
 
 }  // namespace
@@ -81,13 +106,7 @@ absl::StatusOr<reports::Consumer> FindConsumer(const Context& context, const std
 
 absl::Status CancelConsumer(const Context& context, const reports::Consumer& consumer) {
   const api::Consumer& row = consumer.row();
-  // A session of AMQP 1.0 can have the number 0 too, but its consumers report their progress.
-  if (consumer.channel().row().number() == 0 && !consumer.channel().connection_name().empty() &&
-      !row.has_messages_unacknowledged()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the stream protocol cannot cancel a single consumer; close the connection '",
-                     consumer.channel().connection_name(), "' instead"));
-  }
+  WARREN_RETURN_IF_ERROR(CheckProtocol(context, consumer));
   WARREN_RETURN_IF_ERROR(CheckQueueStays(context, consumer));
   Question question;
   question.set_topic(Question::CANCEL_CONSUMER);

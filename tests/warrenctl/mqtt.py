@@ -19,3 +19,13 @@ class MqttCommandsTest(nodes.MqttTest):
         await_that(lambda: node.rows("list_retained_messages", "--topic", "w/+"), "the will is retained")
         node.ctl("delete_retained_message", "w/1")
         self.assertEqual(node.rows("list_retained_messages"), [])
+
+    def test_a_consumer_is_not_cancelled_because_that_would_end_the_session(self):
+        node = Node()
+        nodes.with_mqtt(node)
+        self.enterContext(node)
+        client = self.subscriber(node, "$share/group/t", "device")
+        [row] = await_that(lambda: node.rows("list_consumers"), "the consumer is listed")
+        self.assertIn("MQTT cannot cancel", node.ctl("cancel_consumer", row["channel_pid"], row["consumer_tag"], code=69))
+        client.send(client.encode_publish("t", b"still here"))
+        client.receive_until(b"still here")
