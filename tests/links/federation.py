@@ -1,6 +1,7 @@
 """Federation between real servers."""
 
 import json
+import shutil
 import time
 
 from tests.harness import runner
@@ -318,6 +319,33 @@ class NodesTest(FederationTest):
         self.assertEqual(self.get(node.client()).body, b"waits")
         await_that(lambda: upstream.rows("list_queues", "name") == [{"name": "federation: x -> renamed"}],
                    "the old queue is deleted")
+
+    def test_repeating_a_rename_that_a_restored_directory_has_lost_brings_its_messages(self):
+        node, upstream = self.start("west"), self.start("east")
+        self.exchange(node.client())
+        self.queue(node.client(), exchange="x", queue_type="quorum")
+        node.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
+        node.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+
+        def await_upstream_queues(*names):
+            await_that(lambda: sorted(row["name"] for row in upstream.rows("list_queues", "name"))
+                       == [f"federation: x -> {name}" for name in names], f"the upstream has the queues of {names}")
+
+        await_upstream_queues("west")
+        node.stop()
+        saved = shutil.copytree(node.data, f"{node.data}.saved", ignore=shutil.ignore_patterns("*.sock"))
+        node.start()
+        node.ctl("set_cluster_name", "renamed")
+        await_upstream_queues("renamed")
+        node.stop()
+        upstream.default_client.publish("x", "k", b"waits")
+        shutil.rmtree(node.data)
+        shutil.move(saved, node.data)
+        node.start()
+        await_upstream_queues("renamed", "west")
+        node.ctl("set_cluster_name", "renamed")
+        self.assertEqual(self.get(node.client()).body, b"waits")
+        await_upstream_queues("renamed")
 
 
 class RabbitMqTest(FederationTest):

@@ -133,6 +133,14 @@ def global_parameters(operator):
                       lambda name: ("clear_global_parameter", name))
     operator.run("set_cluster_name", "shop")
 
+    def a_lost_rename_can_be_repeated(trying):
+        """After a restore, federated messages wait in the upstream queue of this name until the site has it again."""
+        if trying.history.has_lost_definitions:
+            trying.insist("set_cluster_name", "shop")
+
+    if operator.may_have_acted:
+        operator.try_later(a_lost_rename_can_be_repeated)
+
 
 @action("command", "mark_intended", "unmark_intended")
 def marks(operator):
