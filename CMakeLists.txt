@@ -1,6 +1,6 @@
 # One library per folder, one way to declare each kind of target (tools/cmake/WarrenTargets.cmake).
 # People use ./dev; CMake by hand: cmake --preset dev && cmake --build --preset dev.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(warren VERSION 0.1.0 DESCRIPTION "A clustered message broker" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/tools/cmake")
@@ -10,6 +10,11 @@ include(WarrenTargets)
 include(WarrenSourceCensus)
 include(WarrenInstall)
 
+# CMake also searches its own installation. One from conda-forge has libraries that would hide Debian's.
+cmake_path(SET cmake_prefix NORMALIZE "${CMAKE_ROOT}/../..")
+if(EXISTS "${cmake_prefix}conda-meta")
+  list(APPEND CMAKE_IGNORE_PREFIX_PATH "${cmake_prefix}")
+endif()
 find_package(Threads REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(absl CONFIG REQUIRED)
@@ -22,6 +27,7 @@ find_package(Protobuf REQUIRED)  # Before gRPC, which wants its targets.
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers json)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBRABBITMQ REQUIRED IMPORTED_TARGET librabbitmq)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)

@@ -9,7 +9,7 @@ record=.ci/passed.txt # For each stage that has passed, a line: name, time, comm
 stage_seconds_max=1800
 
 slow_upgrades() {
-  prepare_nodes && prepare python3 -m tests.upgrades.old || return
+  prepare_nodes && prepare ./dev setup old && prepare python3 -m tests.upgrades.old || return
   stage "upgrades from an old version" brief python3 -m tests.upgrades
 }
 

@@ -94,7 +94,6 @@ warren_library(
 # A separate library, so that folders without I/O do not link packages that only hosts need.
 warren_library(
   NAME base_logging
-  EXCEPTIONS
   SOURCES
     logging/log_field.cc
     logging/log_limiter.cc

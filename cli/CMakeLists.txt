@@ -1,7 +1,6 @@
 warren_library(
   NAME cli
   COLD
-  EXCEPTIONS
   SOURCES
     commands/backup.cc
     commands/backup_connection.cc

@@ -12,7 +12,6 @@ warren_library(
 
 warren_library(
   NAME links
-  EXCEPTIONS
   SOURCES supervisor/http_poster.cc supervisor/in_process_stream.cc supervisor/link_access.cc supervisor/link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http warren::net_http_client absl::status absl::statusor absl::synchronization absl::time
@@ -28,7 +27,6 @@ endif()
 
 warren_test(
   NAME links_tests
-  EXCEPTIONS
   SOURCES supervisor/assignment_test.cc supervisor/attempts_test.cc endpoint_test.cc supervisor/http_poster_test.cc
     supervisor/link_access_test.cc supervisor/link_runner_test.cc rate_limit_test.cc return_watch_test.cc stream_position_test.cc
     supervisor/stored_positions_test.cc supervisor/throughput_test.cc transfer_test.cc

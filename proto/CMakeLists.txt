@@ -36,7 +36,7 @@ foreach(contract IN ITEMS admin backup_admin message_admin peer_call preview sit
   target_include_directories(${target} SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
   # The speed of operators' calls does not matter, and optimizing the generated code takes 30 s.
   target_compile_options(${target} PRIVATE -w -g0)
-  warren_compile_with(${target} O0 TRUE)  # gRPC catches the exceptions of handlers.
+  warren_compile_with(${target} O0)
   target_link_libraries(${target} PUBLIC protobuf::libprotobuf gRPC::grpc++)
   add_library(warren::${contract}_proto ALIAS ${target})
   list(APPEND generated_services ${messages} ${service})

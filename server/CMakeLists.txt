@@ -5,7 +5,6 @@ warren_add_folders(config discovery logging)
 warren_library(
   NAME server
   COLD
-  EXCEPTIONS
   SOURCES
     admin/admin_port.cc
     admin/admin_server.cc
@@ -111,7 +110,6 @@ warren_add_folders(admin cluster monitoring node)  # Their tests.
 warren_library(
   NAME server_command_line
   COLD
-  EXCEPTIONS
   SOURCES command_line.cc crash_report.cc file_watch.cc process.cc service_notifier.cc
   UNOPTIMISED .*
   DEPS warren::base absl::status absl::strings absl::symbolize absl::synchronization absl::time CLI11::CLI11

@@ -1,6 +1,5 @@
 # The tests of the tools, so that ctest and CI run them with everything else.
 if(NOT WARREN_FUZZ)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME lint.rules
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/lint/lint_test.py")
   add_test(NAME lint.tidy

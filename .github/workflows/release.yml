@@ -16,7 +16,7 @@ jobs:
     steps:
       - name: Install git
         run: |
-          apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+          apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
@@ -24,6 +24,9 @@ jobs:
           persist-credentials: false
       - name: Compare the tag with the version in CMakeLists.txt
         run: grep -F "project(warren VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - run: ./dev setup toolchain
       - run: ./dev release
       - uses: actions/upload-artifact@v4
         with: { name: release, path: build/download, if-no-files-found: error }

@@ -1,7 +1,6 @@
 warren_library(
   NAME auth_ldap
   COLD
-  EXCEPTIONS
   SOURCES backend.cc connection.cc evaluate.cc own_name.cc pool.cc query.cc rules.cc stream.cc term.cc user.cc
     variables.cc
   DEPS

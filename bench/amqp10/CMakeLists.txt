@@ -1,5 +1,4 @@
 if(NOT WARREN_FUZZ AND TARGET warrend)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME bench.amqp10
     COMMAND Python3::Interpreter -m bench.amqp10.compare --bin $<TARGET_FILE_DIR:warrend> --tiny
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -1,7 +1,6 @@
 # The comparison is a Python program. Its parts are tested without a broker, and the whole program
 # with one, using --tiny.
 if(NOT WARREN_FUZZ)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME bench.compare
     COMMAND Python3::Interpreter -m bench.broker.compare_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -1,6 +1,5 @@
 warren_library(
   NAME load
-  EXCEPTIONS
   SOURCES
     amqp_clients.cc
     checker.cc
@@ -36,7 +35,6 @@ warren_program(NAME warren-perf SOURCES main.cc DEPS warren::load)
 
 warren_test(
   NAME load_tests
-  EXCEPTIONS
   SOURCES
     checker_test.cc
     options/options_test.cc

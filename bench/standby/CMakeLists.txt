@@ -1,5 +1,4 @@
 if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME bench.standby
     COMMAND Python3::Interpreter -m bench.standby.measure --bin $<TARGET_FILE_DIR:warrend> --tiny
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

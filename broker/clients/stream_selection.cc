@@ -1,6 +1,7 @@
 #include "broker/clients/stream_selection.h"
 
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -40,7 +41,8 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
   selection.filter_values.clear();
   selection.wants_envelopes |= options->wants_sections;
   if (const amqp::Value* const filter = arguments.Find("x-stream-filter")) {
-    for (const amqp::Value& each : filter->AsArray() ? *filter->AsArray() : amqp::Array{*filter}) {
+    const amqp::Array* const values = filter->AsArray();
+    for (const amqp::Value& each : values ? std::span(*values) : std::span(filter, 1)) {
       selection.filter_values.push_back(*each.AsString());
     }
   }

@@ -14,7 +14,6 @@ if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
 endif()
 
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME chaos.engine
     COMMAND Python3::Interpreter -m chaos.hosts.engine_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

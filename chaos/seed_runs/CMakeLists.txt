@@ -1,6 +1,5 @@
 warren_library(
   NAME seed_runs
-  EXCEPTIONS
   SOURCES
     child_run.cc
     command_line.cc

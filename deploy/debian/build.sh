@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes the Debian packages from a finished build: build.sh BUILD VERSION FOLDER [ARCHITECTURE SYSROOT]
 # BUILD is a build of the preset `package`, or a folder with only its programs; the packages are written to FOLDER.
-# Needs dpkg-dev, binutils and cmake. A cross build needs binutils for its architecture, and qemu-user.
+# Needs dpkg-dev, binutils, patchelf, g++ and cmake. A cross build needs binutils for its architecture, and qemu-user.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 source_root=$(cd "$here/../.." && pwd)
@@ -15,8 +15,10 @@ if [[ -d $build/bin ]]; then bin=$build/bin; fi
 architecture=${4:-$(dpkg --print-architecture)} sysroot=${5:-/}
 triplet=$(dpkg-architecture --host-arch "$architecture" --query DEB_HOST_GNU_TYPE 2>/dev/null)
 emulator=() libraries=()
+standard_library=$(g++ -print-file-name=libstdc++.so.6) # Debian's is older than the compiler.
 if [[ $sysroot != / ]]; then
-  emulator=("qemu-${triplet%%-*}" -L "$sysroot")
+  emulator=("qemu-${triplet%%-*}" -L "$sysroot" -E "LD_LIBRARY_PATH=$work/warren-tools/usr/lib/warren")
+  standard_library=$sysroot/gcc/libstdc++.so.6
   # To dpkg-shlibdeps, the sysroot looks like one package that is being built.
   mkdir -p "$sysroot/DEBIAN"
   for kind in shlibs symbols; do cat "$sysroot"/var/lib/dpkg/info/*."$kind" >"$sysroot/DEBIAN/$kind"; done
@@ -38,7 +40,11 @@ put_compressed() {
 put_program() {
   put 755 "$bin/$1" "/usr/bin/$1"
   "$triplet-strip" --strip-unneeded "$work/$package/usr/bin/$1"
+  use_own_library "$work/$package/usr/bin/$1"
 }
+
+# use_own_library FILE...: makes them load the standard library of warren-tools, and nothing from the compiler's folders.
+use_own_library() { patchelf --set-rpath /usr/lib/warren "$@"; }
 
 # put_names PROGRAM NAME...: adds links with RabbitMQ's names for a program. Their folder is not on the
 # default PATH, because RabbitMQ may be installed as well.
@@ -52,6 +58,8 @@ put_names() {
 library_packages() {
   mkdir -p "$work/shlibs/debian"
   printf 'Source: warren\n\nPackage: warren\nArchitecture: any\n' >"$work/shlibs/debian/control"
+  # The compiler's copies of these two belong to no package. The first one is in warren-tools.
+  printf 'libstdc++ 6\nlibgcc_s 1 libgcc-s1\n' >"$work/shlibs/debian/shlibs.local"
   (cd "$work/shlibs" && DEB_HOST_ARCH=$architecture DEB_HOST_GNU_TYPE=$triplet \
     dpkg-shlibdeps "${libraries[@]}" -O "$work/$package"/usr/bin/* 2>"$work/shlibs/log") |
     sed 's/^shlibs:Depends=//' || { cat "$work/shlibs/log" >&2 && return 1; }
@@ -94,7 +102,8 @@ for page in configuration clusters disaster-recovery troubleshooting warrenctl; 
 done
 for script in postinst prerm postrm; do put 755 "$here/warren.$script" "/DEBIAN/$script"; done
 echo /etc/warren/warren.conf >"$work/$package/DEBIAN/conffiles"
-finish net "$(library_packages), adduser, ca-certificates, init-system-helpers, warren-tools (= $version)" \
+needed=$(library_packages)
+finish net "$needed, adduser, ca-certificates, init-system-helpers, warren-tools (= $version)" \
   'clustered message broker that speaks AMQP 0-9-1' <<'TEXT'
 Warren serves the clients of RabbitMQ, with classic and quorum queues, streams, policies, TLS and metrics.
 Several nodes form a cluster. This package holds the server.
@@ -103,21 +112,26 @@ TEXT
 package=warren-tools
 put_program warrenctl
 put_program warren-inspect
+put 644 "$standard_library" /usr/lib/warren/libstdc++.so.6
+"$triplet-strip" --strip-unneeded "$work/$package/usr/lib/warren/libstdc++.so.6"
+patchelf --remove-rpath "$work/$package/usr/lib/warren/libstdc++.so.6" # In the archive, it would lead to foreign folders.
 put_names warrenctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-streams rabbitmq-upgrade
 put 755 "$source_root/cli/rabbitmqadmin/rabbitmqadmin" /usr/lib/warren/rabbitmq/rabbitmqadmin
 "${emulator[@]}" "$bin/warrenctl" help --man >"$work/warrenctl.1"
 put_compressed "$work/warrenctl.1" /usr/share/man/man1/warrenctl.1
 "${emulator[@]}" "$bin/warrenctl" completion >"$work/completion"
 put 644 "$work/completion" /usr/share/bash-completion/completions/warrenctl
-finish net "$(library_packages)" 'command-line tools of the message broker Warren' <<'TEXT'
+needed=$(library_packages)
+finish net "$needed" 'command-line tools of the message broker Warren' <<'TEXT'
 warrenctl administers nodes on this and other machines. It accepts the commands of rabbitmqctl. Links with the
 names of RabbitMQ's tools are in /usr/lib/warren/rabbitmq. warren-inspect reads the data of a stopped node.
 TEXT
 
 package=warren-chaos
 "$here/lay_out_chaos.sh" "$bin" "$work/$package"
+use_own_library "$work/$package"/usr/lib/warren/chaos/chaos/hosts/*.so
 put 644 "$source_root/docs/chaos.md" /usr/share/doc/warren-chaos/chaos.md
-finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, openssl, libc6, libstdc++6" \
+finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, openssl, libc6" \
   'tests of message brokers under faults' <<'TEXT'
 warren-chaos starts a cluster of Warren or RabbitMQ, or uses a running one, and injects partitions, crashes,
 power failures and other faults while clients publish and consume. At the end it checks every message.
@@ -134,5 +148,5 @@ put 644 "$source_root/docs/embedding.md" /usr/share/doc/libwarren-dev/embedding.
 finish libdevel "libabsl-dev, libfmt-dev, libgrpc++-dev, libprotobuf-dev, librocksdb-dev, libspdlog-dev, libssl-dev, libzstd-dev" \
   'replicated queues as a library' <<'TEXT'
 Headers and static libraries of Warren's replication, for programs that embed replicated queues. For CMake:
-find_package(warren). For pkg-config: warren-replication and warren-transport_grpc.
+find_package(warren). For pkg-config: warren-replication and warren-transport_grpc. They need GCC 16.
 TEXT

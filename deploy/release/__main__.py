@@ -33,16 +33,30 @@ def make_sysroot(options):
     """Keeps the folder if Debian has no newer packages, because new files make the build start again."""
     lines = (_ROOT / "tools/dev/packages.txt").read_text().splitlines()
     libraries = [line for line in lines if re.match(r"(?!libclang)\S+-dev\b", line)]
-    major = run("g++", "-dumpversion").strip()
     # gRPC's files for CMake require its plugins, although they cannot run here.
     archives = Apt(options.architecture, _CACHE).download(
-        [*libraries, f"libstdc++-{major}-dev", "protobuf-compiler-grpc", "base-files"])
+        [*libraries, "libc6-dev", "protobuf-compiler-grpc", "base-files"])
     root, listing = _sysroot(options.architecture), "".join(f"{file.name}\n" for file in archives)
     stamp = root.folder / "packages.txt"
     if not stamp.exists() or stamp.read_text() != listing:
         root.unpack(archives)
         root.make_sysroot()
+        _add_standard_library(root.folder)
         stamp.write_text(listing)
+
+
+def _add_standard_library(sysroot):
+    """Installs the headers and libraries of GCC for arm64, in the version of this machine's compiler, as `sysroot`/gcc."""
+    if not shutil.which("micromamba"):
+        raise Failed("the files for arm64 need micromamba, which installs the standard library of GCC from conda-forge; "
+                     "to leave them out: ./dev release --arch amd64")
+    run("micromamba", "create", "--yes", "--prefix", sysroot / "conda", "--override-channels", "--channel", "conda-forge",
+        *(f"{name}-devel_linux-aarch64={_gcc_version()}" for name in ("libstdcxx", "libgcc")))
+    (sysroot / "gcc").symlink_to(f"conda/lib/gcc/aarch64-conda-linux-gnu/{_gcc_version()}")
+
+
+def _gcc_version():
+    return run("g++", "-dumpfullversion").strip()
 
 
 def _running_system(debs, architecture, folder):
@@ -65,7 +79,9 @@ def _add_architecture(architecture, programs, options, work, inventory):
     package = root.packages()["warren"]
 
     _say(f"{architecture}: the archive and the RPM")
-    compiler = ["clang", f"--target={TRIPLETS[architecture]}", f"--sysroot={sysroot.folder}", "-fuse-ld=lld"]
+    compiler = ["clang-22", f"--target={TRIPLETS[architecture]}", f"--sysroot={sysroot.folder}", "-fuse-ld=lld"]
+    if sysroot.folder != pathlib.Path("/"):
+        compiler.append(f"--gcc-install-dir={(sysroot.folder / 'gcc').resolve()}")
     bundled = archive.lay_out(root, architecture, compiler, work / name)
     tar = pack(work / name, output / f"{name}-linux-{architecture}.tar.gz")
     rpm_file = pathlib.Path(shutil.move(rpm.build(root, work / name, package, work / "rpm"), output))
@@ -79,6 +95,7 @@ def _add_architecture(architecture, programs, options, work, inventory):
     headers = list(filter(_HEADER_LIBRARIES.fullmatch, sysroot.packages()))
     for file in (tar, rpm_file, oci, *(deb for deb in debs if deb.name.startswith(("warren_", "warren-tools_")))):
         inventory.add_packages(file, sysroot, headers)
+        inventory.add_standard_library(file, _gcc_version())
         if not file.name.startswith("warren-tools_"):
             inventory.add_web_ui(file)
 

@@ -20,7 +20,8 @@ def _libraries(root, architecture, programs):
     while waiting:
         for name in re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", waiting.pop())):
             if name not in found:
-                found[name] = (folder / name).resolve()
+                own = root.folder / "usr/lib/warren" / name
+                found[name] = own if own.exists() else (folder / name).resolve()
                 if not found[name].is_file() or not found[name].is_relative_to(root.folder):
                     raise Failed(f"no package contains the library {name}; were the programs built on this Debian?")
                 waiting.append(found[name])
@@ -57,15 +58,16 @@ def lay_out(root, architecture, compiler, folder):
         else:
             _copy(file, folder / "bin" / file.name)
 
-    used = {owners[file] for file in libraries.values()}
+    used = {owners[file] for file in libraries.values()} - {"warren-tools"}
     for name in used:
         _copy(root.folder / "usr/share/doc" / name / "copyright", folder / "licences" / name / "copyright")
-    _copy(root.folder / "usr/share/doc/warren/copyright", folder / "licences/warren.txt")  # With the notice of CLI11.
+    _copy(root.folder / "usr/share/doc/warren/copyright", folder / "licences/warren.txt")  # With CLI11 and libstdc++.
     # The files `copyright` refer to these texts.
     shutil.copytree(root.folder / "usr/share/common-licenses", folder / "licences/common-licenses")
     packages = root.packages()
     (folder / "licences/README").write_text(
-        "The files in lib/ are unchanged files of these Debian packages. The launchers in bin/ contain parts of libc6.\n"
+        "lib/libstdc++.so.6 is the standard library of GCC; see warren.txt.\n"
+        "The other files in lib/ are unchanged files of these Debian packages. The launchers in bin/ contain parts of libc6.\n"
         "To get the source of a package on Debian, run the command beside it.\n\n" + "".join(
             f"{name:24} apt-get source {packages[name].source}={packages[name].source_version}\n" for name in sorted(used)))
     for page in (root.folder / "usr/share/doc/warren").glob("*.md"):

@@ -46,6 +46,11 @@ class Inventory:
         packages = root.packages()
         self._include(file, (_debian_component(root, packages[name]) for name in names if packages[name].source != "warren"))
 
+    def add_standard_library(self, file, version):
+        purl = f"pkg:generic/gcc/libstdc%2B%2B@{version}"
+        self._include(file, [{"type": "library", "bom-ref": purl, "purl": purl, "name": "libstdc++", "version": version,
+                              "licenses": [{"expression": "GPL-3.0-or-later WITH GCC-exception-3.1"}]}])
+
     def add_web_ui(self, file):
         self._include(file, _web_ui_components())
 

@@ -121,6 +121,8 @@ def test(download):
     archive = download.unpack(download.native)
     archive = archive.rename(archive.with_name(_FOLDER))
     programs.use(archive / "bin")
+    for library in (archive / "lib").iterdir():  # The loader would prefer these folders to that of the archive.
+        assert "(RPATH)" not in run("readelf", "--dynamic", library), library
     empty = download.work / "empty"
     for name in ("proc", "tmp"):
         (empty / name).mkdir(parents=True)

@@ -11,7 +11,7 @@ const packages = path.resolve(process.argv[2]);
 async function kindOf(object) {
   const group = object.apiVersion.includes("/") ? object.apiVersion : `./${object.apiVersion}`;
   const name = group.startsWith("monitoring.coreos.com") ? "@kubernetes-models/prometheus-operator" : "kubernetes-models";
-  // Imports by file path, because the packages' exports work only with newer versions of Node.js.
+  // Imports by file path, because the packages are not in a folder above this file.
   const module = await import(pathToFileURL(path.join(packages, name, group, `${object.kind}.js`)));
   return module[object.kind];
 }

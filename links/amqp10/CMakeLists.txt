@@ -1,6 +1,5 @@
 warren_library(
   NAME links_amqp10
-  EXCEPTIONS
   SOURCES client.cc translated_channel.cc translated_messages.cc translating_stream.cc translator.cc
   DEPS
     warren::amqp10_conversion warren::amqp10_frames warren::amqp_client warren::broker_message absl::btree absl::status

@@ -1,6 +1,5 @@
 warren_library(
   NAME net_http
-  EXCEPTIONS
   SOURCES
     blocking_handler.cc
     http_conversation.cc

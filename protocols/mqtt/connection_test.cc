@@ -160,7 +160,10 @@ TEST_F(MqttConnectionTest, ASlowCleanStartLeavesTheQueueOfALaterSession) {
   broker_.Run();
   EXPECT_TRUE(is_taken);
   const std::string queue = QueueOfSession("device", 1);
-  broker_.Apply(cluster::DeclareQueue{.vhost = "/", .name = queue});
+  cluster::DeclareQueue declare;
+  declare.vhost = "/";
+  declare.name = queue;
+  broker_.Apply(std::move(declare));
   ApplyChanges();
   EXPECT_TRUE(slow->IsOver());
   EXPECT_NE(broker_.platform().topology()->FindVhost("/")->FindQueue(queue), nullptr);

@@ -1,6 +1,5 @@
 # Each example is a separate project. This build does not compile it: its test installs this build, and
 # then builds a copy of the example with the installed files.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME examples.linearizability COMMAND Python3::Interpreter -m replication.examples.tests.linearizability_test
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 
@@ -12,7 +11,7 @@ endif()
 get_directory_property(link_options LINK_OPTIONS)
 string(JOIN " " link_options ${link_options})
 set(package --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}"
-  -D "CMAKE_CXX_FLAGS=-Wall -Wextra -Wshadow -Wconversion -Werror" -D "CMAKE_EXE_LINKER_FLAGS=${link_options}")
+  -D "CMAKE_CXX_FLAGS=${CMAKE_CXX_FLAGS} -Wall -Wextra -Wshadow -Wconversion -Werror" -D "CMAKE_EXE_LINKER_FLAGS=${link_options}")
 add_test(NAME examples.embed COMMAND Python3::Interpreter -m replication.examples.tests.embed ${package})
 add_test(NAME examples.key_value COMMAND Python3::Interpreter -m replication.examples.tests.key_value ${package})
 add_test(NAME examples.headers COMMAND Python3::Interpreter -m replication.examples.tests.headers ${package})

@@ -39,7 +39,7 @@ class ObjectMetricsTest : public ::testing::Test {
     broker::QueueRow row;
     row.queue = MakeQueue("/", "in\"put");
     row.counts.ready = 7;
-    row.log = {.term = 3, .written = 12, .committed = 11};
+    row.log = {.term = 3, .written = 12, .committed = 11, .commit_time = {}};
     row.serves = true;
     objects_.queues.push_back(row);
     row.queue = MakeQueue("/", "elsewhere");

@@ -1,6 +1,5 @@
 # Tests of the scenario language, and all scripts with the warrend of this build.
 if(NOT WARREN_FUZZ)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME scenarios.language
     COMMAND Python3::Interpreter -m tests.amqp_scenarios.language_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

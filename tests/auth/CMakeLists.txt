@@ -1,6 +1,5 @@
 # The authentication backends, each against a real server.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(name IN ITEMS http_backend identities ldap_backend ldap_shares oauth_backend)
     add_test(NAME auth.${name}
       COMMAND Python3::Interpreter -m tests.auth.${name} --bin $<TARGET_FILE_DIR:warrend>

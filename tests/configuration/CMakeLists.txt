@@ -1,6 +1,5 @@
 # Keys of rabbitmq.conf that change what clients see, against a real warrend.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(name IN ITEMS clients revocation start)
     add_test(NAME configuration.${name}
       COMMAND Python3::Interpreter -m tests.configuration.${name} --bin $<TARGET_FILE_DIR:warrend>

@@ -1,6 +1,5 @@
 # Discovery by real registries, the change of the cluster's secret, and encrypted settings.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME discovery
     COMMAND Python3::Interpreter -m tests.discovery --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

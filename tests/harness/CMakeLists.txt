@@ -1,5 +1,4 @@
 if(NOT WARREN_FUZZ AND TARGET warrend)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME harness
     COMMAND Python3::Interpreter -m tests.harness.harness_test --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -1,6 +1,5 @@
 # Compares the answers of warrenctl, the HTTP API and the metrics.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME interfaces
     COMMAND Python3::Interpreter -m tests.interfaces --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

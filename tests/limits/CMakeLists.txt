@@ -1,6 +1,5 @@
 # Tests of nodes without enough file descriptors, disk space or memory.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME limits
     COMMAND Python3::Interpreter -m tests.limits --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

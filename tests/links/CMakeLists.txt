@@ -1,6 +1,5 @@
 # Links between nodes of this build. `.ci/run --slow` also runs the tests with RabbitMQ.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME federation
     COMMAND Python3::Interpreter -m tests.links.federation --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

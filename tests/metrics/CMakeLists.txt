@@ -1,6 +1,5 @@
 # Prometheus with the warrend of this build.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME dashboards
     COMMAND Python3::Interpreter -m tests.metrics --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

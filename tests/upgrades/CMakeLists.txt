@@ -1,6 +1,5 @@
 # The stored data of an old version. The tests with its programs are a slow stage: ./dev check upgrades.
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME upgrades.stored
     COMMAND Python3::Interpreter -m tests.upgrades.stored --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

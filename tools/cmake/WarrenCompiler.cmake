@@ -3,8 +3,30 @@
 
 set(WARREN_SANITIZE "" CACHE STRING "Value of -fsanitize= for the whole build; empty for none")
 option(WARREN_FUZZ "Build the fuzz targets with libFuzzer (clang only)" OFF)
+
+include(CheckCXXSourceCompiles)
+set(needs_gcc_16 "#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= 16); int main() {}")
+check_cxx_source_compiles("${needs_gcc_16}" WARREN_FINDS_GCC_16)
+if(NOT WARREN_FINDS_GCC_16)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CROSSCOMPILING)
+    # clang looks for GCC only in /usr, so it is given the g++ of PATH.
+    execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc)
+    execute_process(COMMAND g++ -print-file-name=libstdc++.so.6 OUTPUT_VARIABLE libstdcxx)
+    cmake_path(GET libgcc PARENT_PATH gcc_folder)
+    cmake_path(GET libstdcxx PARENT_PATH library_folder)
+    string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_folder}")
+    add_link_options("-Wl,-rpath,${library_folder}")
+  endif()
+  check_cxx_source_compiles("${needs_gcc_16}" WARREN_HAS_GCC_16)
+  if(NOT WARREN_HAS_GCC_16)
+    unset(WARREN_HAS_GCC_16 CACHE)
+    message(FATAL_ERROR "Warren needs the standard library of GCC 16 or later, but ${CMAKE_CXX_COMPILER} has another one. "
+                        "Put g++ 16 into PATH; docs/install.md says how.")
+  endif()
+endif()
+
 # A warning that only a newer compiler has must not stop a user's first build.
-if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(Clang 14|GNU 12)\\.")
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
   set(is_reference_compiler ON)
 else()
   set(is_reference_compiler OFF)
@@ -13,7 +35,8 @@ option(WARREN_WERROR "Treat warnings as errors" ${is_reference_compiler})
 option(WARREN_TOGETHER "Compile the sources of a target in groups, which takes a third of the time" ON)
 set(WARREN_GROUP_SIZE 100 CACHE STRING "Sources in such a group. Large groups suit full builds, small ones frequent changes")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scanned source cannot be in a group.
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -31,12 +54,10 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 include_directories("${PROJECT_SOURCE_DIR}")  # Includes are paths from the root: "base/check.h".
-add_compile_options(-Wall -Wextra -Wconversion)
-if(is_reference_compiler)
-  add_compile_options(-Wshadow)  # Newer ones report `[&x = x]`, which clang 14 needs for structured bindings.
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
-  # These versions give some templates other symbols than g++, which has built the system's Abseil.
+add_compile_options(-Wall -Wextra -Wconversion -Wshadow)
+add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, which has a #warning.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # clang would give some templates other symbols than g++, which has built the system's Abseil.
   add_compile_options(-fclang-abi-compat=17)
 endif()
 if(WARREN_WERROR)
@@ -80,6 +101,10 @@ if(WARREN_SANITIZE)
   set(sanitize -fsanitize=${WARREN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_compile_options(${sanitize})
   add_link_options(${sanitize})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # The shared runtimes refuse other preloaded libraries, and that of UBSan ignores log_path.
+    add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan;-static-libtsan>")
+  endif()
 endif()
 if(WARREN_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
@@ -87,11 +112,11 @@ endif()
 
 # Uses a faster linker and the compiler cache, if they are installed.
 find_program(WARREN_MOLD mold)
-find_program(WARREN_LLD NAMES ld.lld)
+find_program(WARREN_LLD NAMES ld.lld-22)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND WARREN_LLD)
-  add_link_options(-fuse-ld=lld)
+  set(CMAKE_LINKER_TYPE LLD)
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND WARREN_MOLD)
-  add_link_options(-fuse-ld=mold)
+  set(CMAKE_LINKER_TYPE MOLD)
 endif()
 find_program(WARREN_CCACHE ccache)
 if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -99,5 +124,5 @@ if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # With huge pages, the compiler is a tenth faster. CCACHE_DEPEND saves a run of the preprocessor for each unit.
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true
-    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=true CCACHE_DEPEND=true "${WARREN_CCACHE}")
+    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=true "${WARREN_CCACHE}")
 endif()

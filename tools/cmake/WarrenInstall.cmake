@@ -24,7 +24,7 @@ function(warren_install)
   foreach(name IN LISTS names)
     set(target warren_${name})
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
-    target_compile_features(${target} INTERFACE cxx_std_20)
+    target_compile_features(${target} INTERFACE cxx_std_23)
     install(TARGETS ${target} EXPORT warren
       ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}"
       INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/warren")

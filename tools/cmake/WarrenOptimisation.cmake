@@ -2,11 +2,7 @@
 # (docs/decisions/0060).
 include(WarrenPrecompiled)
 
-option(WARREN_SHORT_BUILD
-  "Compile rarely used code with -O0, and unwind exceptions only in targets that catch them (clang only)" OFF)
-if(WARREN_SHORT_BUILD AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  message(FATAL_ERROR "WARREN_SHORT_BUILD needs clang. With g++, use the preset gcc.")
-endif()
+option(WARREN_SHORT_BUILD "Compile rarely used code with -O0" OFF)
 
 # The optimisation of most libraries: O0, O1 or O2. WarrenTargets.cmake has the exceptions.
 string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
@@ -15,21 +11,16 @@ if(${flags} MATCHES "-(O[01])")
   set(WARREN_LEVEL ${CMAKE_MATCH_1})
 endif()
 
-# Compiles the sources of `target` with the optimisation `level`: O0, O1 or O2. Unless the target `catches` exceptions,
-# a short build omits the code that would run destructors when an exception passes.
-function(warren_compile_with target level catches)
+# Compiles the sources of `target` with the optimisation `level`: O0, O1 or O2.
+function(warren_compile_with target level)
   target_compile_options(${target} PRIVATE -${level})
-  set_target_properties(${target} PROPERTIES WARREN_LEVEL ${level} WARREN_CATCHES "${catches}")
-  if(WARREN_SHORT_BUILD AND NOT catches)
-    target_compile_options(${target} PRIVATE -fignore-exceptions)
-  endif()
+  set_target_properties(${target} PROPERTIES WARREN_LEVEL ${level})
 endfunction()
 
 # Call it when all targets are declared. Of several copies of an inline function or a template, the linker takes the
 # first one. If that were an unoptimised copy, optimised callers would use it too, and be four times as slow. So each
-# program starts with all objects of its libraries with -O2, then with -O1. In each level, the libraries that catch
-# exceptions come first, because they need complete copies. Unoptimised libraries export nothing, because shared
-# libraries such as libstdc++ would prefer an exported copy to their own.
+# program starts with all objects of its libraries with -O2, then with -O1. Unoptimised libraries export nothing,
+# because shared libraries such as libstdc++ would prefer an exported copy to their own.
 function(warren_link_optimised_first)
   get_property(programs GLOBAL PROPERTY WARREN_EXECUTABLES)
   foreach(program IN LISTS programs)
@@ -48,7 +39,6 @@ endfunction()
 
 # Adds the tests cmake.link_order.PROGRAM, which look at the result of warren_link_optimised_first().
 function(warren_check_link_order)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(program IN LISTS ARGN)
     _warren_archives_of(${program} archives O2 O1)
     add_test(NAME cmake.link_order.${program}
@@ -66,17 +56,12 @@ function(_warren_archives_of program result)
   _warren_closure(names ${ours})
   set(archives "")
   foreach(wanted IN LISTS ARGN)
-    set(later "")
     foreach(name IN LISTS names)
       get_target_property(level warren_${name} WARREN_LEVEL)
-      get_target_property(catches warren_${name} WARREN_CATCHES)
-      if(level STREQUAL wanted AND catches)
+      if(level STREQUAL wanted)
         list(APPEND archives "$<TARGET_FILE:warren_${name}>")
-      elseif(level STREQUAL wanted)
-        list(APPEND later "$<TARGET_FILE:warren_${name}>")
       endif()
     endforeach()
-    list(APPEND archives ${later})
   endforeach()
   set(${result} "${archives}" PARENT_SCOPE)
 endfunction()

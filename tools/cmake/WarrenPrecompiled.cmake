@@ -1,57 +1,39 @@
-# Precompiled headers (docs/decisions/0035). Most of the time to compile a source of the broker would go into the
-# variants and containers that our own headers instantiate. So the headers in precompiled/ are compiled once,
-# each on top of the one before it.
-#
-# CMake's target_precompile_headers() cannot chain headers, and passes absolute paths to the compiler. The
-# compiler cache would then not find results from another checkout.
+# Precompiled headers (docs/decisions/0035). A third of the time to compile a source of the broker would go into
+# reading headers. So each file in precompiled/ is compiled once for each optimisation that needs it.
 
-option(WARREN_PRECOMPILED "Compile the headers in tools/cmake/precompiled once for all targets (clang only)" OFF)
+option(WARREN_PRECOMPILED "Compile the headers in tools/cmake/precompiled once for all targets" OFF)
 
 # The folders that use admin.h, broker.h and engine.h; the first match counts. All others use packages.h.
 set(WARREN_ADMIN_FOLDERS "operations|management|server$|server/(admin|cluster|monitoring|node)")
 set(WARREN_BROKER_FOLDERS "broker|auth|cli/backup|cluster|protocols|links|federation|shovel|server|bench$|chaos/(broker|links|partitions|standby|streams)|tests/fuzz")
 set(WARREN_ENGINE_FOLDERS "raft|queue|replication|standby|chaos/(cluster|crash|cuts|nodes|processes|queue_model|sim)|tests/scenario_runner")
 
-# Adds the targets precompiled_LAYER_LEVEL. Those without optimisation also contain GoogleTest.
-function(_warren_add_precompiled level)
-  get_directory_property(options COMPILE_OPTIONS)
-  string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
-  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${${flags}}")
-  if(WARREN_PLANTED_BUGS)
-    list(APPEND options -DWARREN_PLANTED_BUGS)  # The compiler does not report a macro that is missing here.
-  endif()
-  set(previous "")
-  foreach(layer IN ITEMS packages engine broker admin)
-    set(name precompiled_${layer}_${level})
-    list(TRANSFORM previous PREPEND "-include-pch;" OUTPUT_VARIABLE include_previous)
-    add_custom_command(
-      OUTPUT ${name}.pch
-      COMMAND "${PROJECT_SOURCE_DIR}/tools/cmake/precompile.sh" ${name}.pch "${PROJECT_SOURCE_DIR}"
-        ${CMAKE_CXX_COMPILER} -pthread ${flags} ${options} -${level} -std=c++${CMAKE_CXX_STANDARD}
-        "-I${PROJECT_SOURCE_DIR}" -isystem "${PROJECT_BINARY_DIR}" -DFMT_SHARED -DBOOST_JSON_DYN_LINK -DGTEST_HAS_PTHREAD=1
-        -fpch-instantiate-templates -Xclang -fno-pch-timestamp ${include_previous}
-        -x c++-header "${PROJECT_SOURCE_DIR}/tools/cmake/precompiled/${layer}.h"
-      DEPENDS ${previous} "${PROJECT_SOURCE_DIR}/tools/cmake/precompile.sh"
-      DEPFILE ${name}.pch.d
-      COMMENT "Precompiling ${layer}.h with -${level}"
-      VERBATIM)
-    add_custom_target(${name} DEPENDS ${name}.pch)
-    set(previous ${name}.pch)
-  endforeach()
-  add_dependencies(precompiled_admin_${level} proto_generated)
+# The compiler refuses precompiled headers if a macro that they use differs. So all their users get these options.
+function(_warren_share_macros target)
+  target_compile_options(${target} PRIVATE -pthread)
+  target_compile_definitions(${target} PRIVATE FMT_SHARED GTEST_HAS_PTHREAD=1 BOOST_JSON_DYN_LINK BOOST_JSON_NO_LIB
+    BOOST_CONTAINER_DYN_LINK BOOST_CONTAINER_NO_LIB $<$<BOOL:${WARREN_PLANTED_BUGS}>:WARREN_PLANTED_BUGS>)
 endfunction()
 
-if(WARREN_PRECOMPILED)
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    message(FATAL_ERROR "WARREN_PRECOMPILED needs clang. With g++, use the preset gcc.")
+function(_warren_add_precompiled name layer level)
+  set(source "${PROJECT_BINARY_DIR}/precompiled.cc")  # CMake precompiles only for a target with a source.
+  file(CONFIGURE OUTPUT "${source}" CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL "${source}")
+  set_target_properties(${name} PROPERTIES UNITY_BUILD OFF EXPORT_COMPILE_COMMANDS OFF)
+  target_compile_options(${name} PRIVATE -${level})
+  target_include_directories(${name} SYSTEM PRIVATE "${PROJECT_BINARY_DIR}")
+  target_precompile_headers(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tools/cmake/precompiled/${layer}.h")
+  _warren_share_macros(${name})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # For the compiler cache.
   endif()
-  _warren_add_precompiled(O0)
-  _warren_add_precompiled(O1)
-endif()
+  if(layer STREQUAL "admin")
+    add_dependencies(${name} proto_generated)
+  endif()
+endfunction()
 
-# Compiles the sources of `target` with the precompiled headers of its folder, if the build has them. They come in
-# the variants O0 and O1; O2 selects O1.
-function(warren_use_precompiled target variant)
+# Compiles the sources of `target`, whose optimisation is `level`, with the precompiled headers of its folder.
+function(warren_use_precompiled target level is_test)
   if(NOT WARREN_PRECOMPILED)
     return()
   endif()
@@ -64,12 +46,16 @@ function(warren_use_precompiled target variant)
   elseif(folder MATCHES "^(${WARREN_ENGINE_FOLDERS})")
     set(layer engine)
   endif()
-  string(REPLACE O2 O1 name precompiled_${layer}_${variant})
-  add_dependencies(${target} ${name})
-  target_compile_options(${target} PRIVATE -pthread "SHELL:-include-pch ${name}.pch")
-  if(WARREN_SHORT_BUILD)
-    # clang would refuse the headers because of -O0 or -fignore-exceptions, which change only the generation of code.
-    # Ninja keeps them up to date.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND WARREN_SHORT_BUILD AND NOT (is_test AND level STREQUAL "O0"))
+    # One variant serves all but the tests, whose variant has GoogleTest. clang would refuse it because of the
+    # optimisation, which changes only the generation of code. Ninja keeps it up to date.
+    set(level O2)
     target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-validate-pch")
   endif()
+  set(name precompiled_${layer}_${level})
+  if(NOT TARGET ${name})
+    _warren_add_precompiled(${name} ${layer} ${level})
+  endif()
+  _warren_share_macros(${target})
+  target_precompile_headers(${target} REUSE_FROM ${name})
 endfunction()

@@ -41,7 +41,6 @@ endfunction()
 # If a source includes a header first, the build itself has shown this, so build everything before. The
 # target compiles the other headers. It is not part of the default build; ./dev check builds it.
 function(warren_check_headers_alone)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_custom_target(headers_alone
     COMMAND Python3::Interpreter tools/lint/headers_alone.py --build "${CMAKE_BINARY_DIR}"
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"

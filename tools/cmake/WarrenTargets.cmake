@@ -24,7 +24,7 @@ function(warren_add_folders)
   endforeach()
 endfunction()
 
-# warren_library(NAME raft [OPTIMISED] [COLD] [EXCEPTIONS] SOURCES log.cc node.cc DEPS warren::base absl::status
+# warren_library(NAME raft [OPTIMISED] [COLD] SOURCES log.cc node.cc DEPS warren::base absl::status
 #                [APART log.cc] [UNOPTIMISED pattern...] [EXCEPT pattern...])
 #
 # Declares the target warren_raft with the alias warren::raft. Without SOURCES, it has only headers.
@@ -32,11 +32,10 @@ endfunction()
 #                functions have this argument, too.
 #   OPTIMISED    uses -O1 in builds that otherwise use -O0: tests call this library millions of times.
 #   COLD         uses -O1 in releases: no message passes through this library.
-#   EXCEPTIONS   the library catches exceptions, or uses code that does: Asio, std::async. Tests have this argument, too.
 #   UNOPTIMISED  regular expressions for the sources that use -O0 in a short build (WarrenOptimisation.cmake), unless
 #                they match one after EXCEPT. Only for code that runs once per command or start, and for tests.
 function(warren_library)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;COLD;EXCEPTIONS" "NAME" "SOURCES;DEPS;APART;UNOPTIMISED;EXCEPT")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;COLD" "NAME" "SOURCES;DEPS;APART;UNOPTIMISED;EXCEPT")
   _warren_check_arguments(warren_library)
   _warren_compile_apart()
   if(NOT arg_SOURCES)
@@ -65,7 +64,7 @@ function(warren_library)
   endif()
 endfunction()
 
-# warren_test(NAME raft_tests [OPTIMISED] [EXCEPTIONS] SOURCES log_test.cc DEPS warren::raft [RUNS warren-sim]
+# warren_test(NAME raft_tests [OPTIMISED] SOURCES log_test.cc DEPS warren::raft [RUNS warren-sim]
 #             [TIMEOUT seconds] [COST seconds] [APART log_test.cc])
 #
 # Declares a GoogleTest binary. ctest runs it in the repository's root, in two ways: each TEST under its own
@@ -73,7 +72,7 @@ endfunction()
 # the time. RUNS lists the programs that the test starts; they are built with it. COST is the duration of a
 # long program; ctest starts the longest first. Builds without planted bugs (WarrenPlantedBugs.cmake) have no tests.
 function(warren_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;EXCEPTIONS" "NAME;TIMEOUT;COST" "SOURCES;DEPS;RUNS;APART")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED" "NAME;TIMEOUT;COST" "SOURCES;DEPS;RUNS;APART")
   _warren_check_arguments(warren_test)
   _warren_compile_apart()
   _warren_register(TEST)
@@ -102,7 +101,7 @@ endfunction()
 
 # warren_program(NAME warren-sim [BENCHMARK] [UNOPTIMISED] SOURCES main.cc DEPS warren::sim [APART main.cc])
 #
-# Declares an executable, which is built in bin/ of the build folder. Its sources may catch exceptions.
+# Declares an executable, which is built in bin/ of the build folder.
 #   BENCHMARK    ./dev test does not build the program. Tests that run it need the label `bench`.
 #   UNOPTIMISED  its sources use -O0 in a short build.
 function(warren_program)
@@ -111,12 +110,12 @@ function(warren_program)
   _warren_compile_apart()
   _warren_add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
+  set(level ${WARREN_LEVEL})
   if(arg_UNOPTIMISED AND WARREN_SHORT_BUILD)
-    warren_compile_with(${arg_NAME} O0 TRUE)
-  else()
-    warren_compile_with(${arg_NAME} ${WARREN_LEVEL} TRUE)
+    set(level O0)
   endif()
-  warren_use_precompiled(${arg_NAME} ${WARREN_LEVEL})
+  warren_compile_with(${arg_NAME} ${level})
+  warren_use_precompiled(${arg_NAME} ${level} FALSE)
 endfunction()
 
 # warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft
@@ -213,16 +212,13 @@ macro(_warren_check_arguments function)
   endif()
 endmacro()
 
-# Declares a static library with the caller's DEPS and EXCEPTIONS.
+# Declares a static library with the caller's DEPS.
 function(_warren_add_archive name level)
   add_library(warren_${name} STATIC ${ARGN})
   add_library(warren::${name} ALIAS warren_${name})
   target_link_libraries(warren_${name} PUBLIC ${arg_DEPS})
-  warren_compile_with(warren_${name} ${level} ${arg_EXCEPTIONS})
-  if(level STREQUAL "O0")
-    set(level ${WARREN_LEVEL})  # So ./dev up needs only one variant of the headers.
-  endif()
-  warren_use_precompiled(warren_${name} ${level})
+  warren_compile_with(warren_${name} ${level})
+  warren_use_precompiled(warren_${name} ${level} FALSE)
 endfunction()
 
 function(_warren_add_executable name)
@@ -263,10 +259,10 @@ function(_warren_compile_test target)
   if(arg_OPTIMISED OR WARREN_LEVEL STREQUAL "O1")
     set(level O1)
   endif()
-  warren_compile_with(${target} ${level} "${arg_EXCEPTIONS}")
-  warren_use_precompiled(${target} ${level})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 8)  # g++ needs more memory.
+  warren_compile_with(${target} ${level})
+  warren_use_precompiled(${target} ${level} TRUE)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND WARREN_GROUP_SIZE GREATER 25)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 25)  # g++ needs more memory.
   endif()
 endfunction()
 

@@ -8,8 +8,9 @@ if(NOT EXISTS "${CMAKE_SYSROOT}/usr/include")
   message(FATAL_ERROR "${CMAKE_SYSROOT} has no libraries. To download them: ./dev release --arch arm64")
 endif()
 
-# As flags, because the commands that precompile headers take nothing else from CMake.
-set(CMAKE_CXX_FLAGS_INIT "--target=${CMAKE_LIBRARY_ARCHITECTURE} \"--sysroot=${CMAKE_SYSROOT}\"")
+set(CMAKE_CXX_COMPILER_TARGET ${CMAKE_LIBRARY_ARCHITECTURE})
+file(REAL_PATH "${CMAKE_SYSROOT}/gcc" gcc)  # The standard library. clang takes its version from the path.
+set(CMAKE_CXX_FLAGS_INIT "\"--gcc-install-dir=${gcc}\"")
 set(CMAKE_EXE_LINKER_FLAGS_INIT -fuse-ld=lld)
 set(CMAKE_SKIP_RPATH ON)
 

@@ -10,7 +10,7 @@ mkdir "$box/tools"
 cp -r "$root/tools/cmake" "$box/tools/cmake"
 mkdir "$box/room"
 cat >"$box/CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(box LANGUAGES CXX)
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/tools/cmake")
 include(WarrenTargets)

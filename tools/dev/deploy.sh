@@ -18,7 +18,7 @@ build_for_packages() {
 command_package() {
   (($# == 0)) || fail "package takes no arguments, not '$1'"
   local folder="$root/build/dist"
-  ensure_installed dpkg-dev binutils
+  ensure_installed dpkg-dev binutils patchelf
   build_for_packages package
   mkdir -p "$folder"
   rm -f "$folder"/*.deb

@@ -59,7 +59,6 @@ cat >"$box/bin/dpkg-query" <<'FAKE'
 for package; do
   case $package in
     -* | *'${'*) ;;
-    nodejs | npm) ;;
     ninja-build) [ -e "$BOX/installed" ] && echo "installed 1.11" ;;
     mold) if [ -e "$BOX/installed" ]; then echo "installed 1.10"; else echo "config-files 1.10"; fi ;;
     libboost-dev) echo "installed ${BOOST:-1.83.0.2}" ;;
@@ -78,10 +77,19 @@ FAKE
 printf '#!/bin/sh\necho "${FAKE_UID:-0}"\n' >"$box/bin/id"
 printf '#!/bin/sh\necho "sudo $*" >>"$BOX/apt.log"\n[ "$1" = -n ] && shift\nexec "$@"\n' \
   >"$box/bin/sudo"
-for tool in node npm; do printf '#!/bin/sh\n' >"$box/bin/$tool"; done
+printf '#!/bin/sh\necho "${GCC:-16.2.0}"\n' >"$box/bin/g++"
+fake_cmake() { printf '#!/bin/sh\n[ "$1" != --version ] || echo "cmake version ${CMAKE:-4.10.0}"\n' >"$box/bin/cmake"; }
+fake_cmake
+printf '#!/bin/sh\necho v26.1.0\n' >"$box/bin/node"
 chmod +x "$box"/bin/*
 door() { env BOX="$box" FAKE_UID="${uid:-0}" PATH="$box/bin:$PATH" "$box/dev" "$@"; }
 forget() { rm -rf "$box/build" "$box/installed" "$box/apt.log" "$box/broken"; }
+
+GCC=9 CMAKE=4.3.9 run door setup
+expect "an old compiler is refused" contains "$status $err" "1 dev: error: these tools"
+expect "each old tool is named" contains "$err" "g++: needs version 16 or later, found 9"
+expect "the minor version counts" contains "$err" "cmake: needs version 4.4 or later, found 4.3.9"
+expect "nothing is installed for old tools" test ! -e "$box/apt.log"
 
 run door setup
 expect "setup succeeds as root" test "$status" = 0
@@ -101,7 +109,6 @@ expect "a version that is too old is missing" contains "$(<"$box/apt.log")" \
 # A fake server that prints the ready line, and stops on SIGTERM.
 mkdir -p "$box/build/release/bin"
 touch "$box/build/release/build.ninja"
-printf '#!/bin/sh\nexit 0\n' >"$box/bin/cmake"
 cat >"$box/build/release/bin/warrend" <<'FAKE'
 #!/bin/bash
 if [ -e "$BOX/broken" ]; then echo "warrend: error: the port is in use" >&2; exit 1; fi
@@ -149,7 +156,7 @@ exit 1
 FAKE
 WARREN_PROGRESS_SECONDS=0.05 run door build
 expect "a long step reports its progress" test "$status" = 0
-printf '#!/bin/sh\nexit 0\n' >"$box/bin/cmake"
+fake_cmake
 
 cat >"$box/bin/ctest" <<'FAKE'
 #!/bin/sh
@@ -185,7 +192,7 @@ run door test --all
 expect "test --all includes the benchmarks" contains "$(<"$box/ctest.log")" '-LE ^single$'
 run door test LogTest
 expect "test selects by name" contains "$(<"$box/ctest.log")" '-R LogTest'
-rm "$box/bin/cmake" "$box/bin/ctest"
+rm "$box/bin/ctest"
 
 forget
 uid=1000
@@ -202,21 +209,26 @@ run door setup
 expect "a failed setup is tried again" test "$status" = 1
 
 forget
-rm "$box"/bin/{sudo,node,npm}
+rm "$box/bin/sudo"
 # Only the tools that ./dev uses, without sudo.
-for tool in bash env cat sed dpkg grep mkdir touch dirname rm; do
+for tool in bash env cat sed dpkg grep mkdir touch dirname rm sort; do
   ln -sf "$(command -v $tool)" "$box/bin/$tool"
 done
 run env BOX="$box" FAKE_UID=1000 PATH="$box/bin" "$box/dev" setup
 expect "without root and sudo it fails" test "$status" = 1
 expect "without root and sudo it says what to run" contains "$err" "As root, run: apt-get update"
-expect "the web UI needs Node.js" contains "$err" "ninja-build, nodejs, npm"
 
 rm "$box/bin/dpkg-query" "$box/bin/apt-get"
 run env BOX="$box" PATH="$box/bin" "$box/dev" setup
-expect "without apt-get it names the tools" contains "$err" "missing: clang++ cmake ninja git python3"
+expect "without apt-get it names the tools" contains "$err" "missing: ninja git python3"
 expect "without apt-get it names the packages" contains "$err" "libabsl-dev"
 expect "without apt-get it names the way to a container" contains "$err" "docker run"
+
+rm "$box/bin/node"
+run env BOX="$box" PATH="$box/bin" "$box/dev" setup
+expect "a missing tool is named" contains "$err" "node: needs version 26 or later, found none"
+run env BOX="$box" PATH="$box/bin" "$box/dev" setup toolchain
+expect "the toolchain needs micromamba" contains "$status $err" "1 dev: error: there is no micromamba"
 
 if ((failures > 0)); then exit 1; fi
 echo "dev: all checks passed"

@@ -3,17 +3,16 @@
 packages_file="$root/tools/dev/packages.txt"
 # With a shell, because the nodes would end together with a container whose command is ./dev up.
 # shellcheck disable=SC2016 # For the user's shell.
-in_a_container='To build in a container, run ./dev in this shell: docker run -it --network host -v "$PWD:/warren" -w /warren debian:12 bash'
+in_a_container='To build in a container: docker run -it --network host -v "$PWD:/warren" -w /warren debian:12 bash. There, install micromamba and run ./dev setup toolchain'
 
 # Starts no process unless the list or the installed packages have changed since the last check.
 ensure_packages() {
   local stamp="$root/build/.packages"
   if [[ $stamp -nt $packages_file && $stamp -nt /var/lib/dpkg/status ]]; then return; fi
 
+  check_toolchain
   local -a wanted
   mapfile -t wanted < <(grep -v -e '^#' -e '^$' "$packages_file")
-  # For the web UI. Many users have Node.js from another source than Debian.
-  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then wanted+=(nodejs npm); fi
   if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
     ensure_tools_by_hand "${wanted[@]}"
     return
@@ -96,12 +95,12 @@ ensure_tools_by_hand() {
   local tool list
   local -a absent=()
   printf -v list '%s, ' "$@"
-  for tool in clang++ cmake ninja git python3; do
+  for tool in ninja git python3; do
     command -v "$tool" >/dev/null || absent+=("$tool")
   done
   if ((${#absent[@]} > 0)); then
     fail "this is not Debian, and these tools are missing: ${absent[*]}" \
-      "Install the equivalents of these Debian packages (clang 14 or later, CMake 3.25 or later):" "${list%, }" \
+      "Install the equivalents of these Debian packages:" "${list%, }" \
       "$in_a_container"
   fi
   say "this is not Debian; continuing with the installed tools. The required Debian packages are:"

@@ -60,7 +60,7 @@ command_release() {
   if [[ ${1:-} == test ]]; then test_release "${@:2}"; fi
   if ! grep -qsx 'ID=debian' /etc/os-release; then
     fail "a release contains Debian's libraries, so it is built on Debian" \
-      "In a container: docker run -it -v \"\$PWD:/warren\" -w /warren debian:12 ./dev release"
+      "$in_a_container"
   fi
   local output=$root/build/download native architecture build_preset
   local -a architectures=() given=() arguments=()
@@ -76,7 +76,7 @@ command_release() {
     shift 2
   done
   ensure_packages
-  ensure_installed binutils dpkg-dev fakeroot rpm
+  ensure_installed binutils dpkg-dev fakeroot patchelf rpm
   native=$(dpkg --print-architecture)
   if ((${#architectures[@]} + ${#given[@]} == 0)); then architectures=("$native" arm64); fi
   for architecture in "${architectures[@]}"; do programs[$architecture]=''; done

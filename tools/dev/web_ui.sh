@@ -19,8 +19,7 @@ usage: ./dev ui test [NAME]     check types and format, run the unit tests, then
                                 (http://127.0.0.1:15672)
        ./dev ui format          format the sources
 
-They need Node.js 18 or later, npm, and all but dev and format also Chromium, on PATH or in CHROMIUM. The stories
-with an OpenID provider are skipped before Node.js 20.18.
+They need Node.js 26 and npm. All but dev and format also need Chromium, on PATH or in CHROMIUM.
 HELP
 }
 

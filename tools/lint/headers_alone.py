@@ -33,6 +33,11 @@ def begins_with_itself(command):
     return command.is_first and not any(flag in ("-include", "-include-pch") for flag in command.flags)
 
 
+def without_included_files(flags):
+    """Removes precompiled headers: `-include FILE` for g++, and the same words after `-Xclang` for clang."""
+    return re.sub(r"(-Xclang\0)?-include(-pch)?\0(-Xclang\0)?[^\0]*\0", "", "\0".join([*flags, ""])).split("\0")[:-1]
+
+
 def opening_header(source):
     """Returns the first header that the source includes; None if it begins with something else."""
     opening = _OPENING.match(pathlib.Path(source).read_text())
@@ -55,10 +60,7 @@ class Compiler:
         text = f'#include "{header}"\n'
         if not unit.exists() or unit.read_text() != text:
             unit.write_text(text)
-        flags = list(command.flags)
-        if "-include-pch" in flags:
-            at = flags.index("-include-pch")
-            del flags[at : at + 2]
+        flags = without_included_files(command.flags)
         done = subprocess.run(
             [*self._prefix, command.compiler, *flags, "-O0", "-g0", "-c", str(unit), "-o",
              str(unit.with_suffix(".o"))],

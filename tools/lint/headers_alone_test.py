@@ -30,7 +30,9 @@ class HeadersAloneTest(unittest.TestCase):
                 (root / path).parent.mkdir(exist_ok=True)
                 (root / path).write_text(text)
                 flags = f"-include {root}/room/early.h" if "later" in path else ""
-                command = f"g++ -std=c++20 -I{root} {flags} -o x.o -c {root / path}"
+                if "precompiled" in path:  # As CMake writes it for clang.
+                    flags = f"-Xclang -include-pch -Xclang x.pch -Xclang -include -Xclang {root}/room/early.h"
+                command = f"g++ -std=c++23 -I{root} {flags} -o x.o -c {root / path}"
                 if path.endswith(".cc"):
                     entries.append(
                         {"directory": str(build), "command": command, "file": str(root / path)}
@@ -82,6 +84,12 @@ class HeadersAloneTest(unittest.TestCase):
         )
         self.assertEqual(code, 1, said)
         self.assertIn("0 checked by the build, 2 compiled, 1 with faults", said)
+
+    def test_precompiled_headers_hide_no_missing_include(self):
+        for source in ("room/later.cc", "room/precompiled.cc"):
+            code, said = self.check({"room/early.h": "#pragma once\n#include <string>\n", "room/lonely.h": _LONELY, source: ""})
+            self.assertEqual(code, 1, said)
+            self.assertIn("2 compiled, 1 with faults", said)
 
     def test_unchanged_headers_can_be_skipped(self):
         old = {"room/old.h": _LONELY, "room/lonely.h": "#pragma once\n"}

@@ -10,7 +10,6 @@ import sys
 import language
 import rule_clocks
 import rule_cycles
-import rule_exceptions
 import rule_features
 import rule_includes
 import rule_interfaces
@@ -28,7 +27,6 @@ from tree import Tree
 RULES = (
     rule_clocks,
     rule_cycles,
-    rule_exceptions,
     rule_features,
     rule_includes,
     rule_interfaces,

@@ -289,17 +289,6 @@ class PlantedTest(LintTest):
         self.assert_clean("chaos/a.cc", "if (bug == PlantedBug::kLate) return;\n")
 
 
-class ExceptionsTest(LintTest):
-    def test_handlers_need_a_target_with_exceptions(self):
-        def faults_with(target, code="void F() try { G(); } catch (...) {}\n"):
-            return self.faults({"net/a.cc": code, "net/CMakeLists.txt": target})
-
-        self.assertEqual(faults_with("warren_library(NAME a SOURCES a.cc)"), ["net/a.cc:1 [exceptions]"])
-        self.assertEqual(faults_with("warren_library(NAME a EXCEPTIONS SOURCES a.cc)"), [])
-        self.assertEqual(faults_with("warren_program(NAME a SOURCES a.cc)"), [])
-        self.assertEqual(faults_with("warren_library(NAME a SOURCES a.cc)", "// Replicas catch up.\n"), [])
-
-
 class SizeTest(LintTest):
     def test_long_files(self):
         line = "// x\n"

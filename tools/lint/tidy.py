@@ -102,6 +102,7 @@ class Tidy:
         self._flags = flags
         self._folder = pathlib.Path(build, "tidy").resolve()
         self._folder.mkdir(exist_ok=True)
+        self._gcc = os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
 
     def complaints(self, files):
         """Returns {file with a fault: output of clang-tidy for it}."""
@@ -133,7 +134,7 @@ class Tidy:
         """Divides `files` into lists that compile as one unit. A single file need not compile."""
         if len(files) == 1:
             return [files]
-        errors = self._run(files, ["clang++", "-fsyntax-only"])
+        errors = self._run(files, ["clang++-22", "-fsyntax-only"])
         if not errors:
             return [files]
         suspects = {os.path.relpath(match[1]) for match in _ERROR.finditer(errors)}
@@ -144,12 +145,12 @@ class Tidy:
         return self._batches(rest) + self._batches(clashing)
 
     def _tidy(self, files):
-        return self._run(files, ["clang-tidy", "--quiet"], [f"--config-file={CONFIG}", "--"])
+        return self._run(files, ["clang-tidy-22", "--quiet"], [f"--config-file={CONFIG}", "--"])
 
     def _run(self, files, command, options=()):
         """Returns the output of `command` for the files as one unit; empty if it succeeds."""
         unit = pathlib.Path(files[0]).resolve()
-        options = [*options, *self._flags[files[0]], "-ferror-limit=0"]
+        options = [*options, *self._flags[files[0]], "-ferror-limit=0", f"--gcc-install-dir={self._gcc}"]
         if len(files) > 1:
             options.append("-w")  # The build reports warnings; a batch would cause additional ones.
             text = "".join(f'#include "{pathlib.Path(file).resolve()}"\n' for file in files)

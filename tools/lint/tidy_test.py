@@ -37,7 +37,7 @@ class TidyTest(unittest.TestCase):
             for path, text in files.items():
                 (root / path).parent.mkdir(exist_ok=True)
                 (root / path).write_text(text)
-                command = f"clang++ -std=c++20 -Wall -Werror -I{root} -o x.o -c {root / path}"
+                command = f"clang++ -std=c++23 -Wall -Werror -I{root} -o x.o -c {root / path}"
                 if path.endswith(".cc"):
                     entries.append(
                         {"directory": str(build), "command": command, "file": str(root / path)}

@@ -5,7 +5,7 @@ set -eu
 output=$1
 here=$(dirname "$0")
 if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
-  why='Node.js and npm are not installed (Debian: apt-get install nodejs npm)'
+  why='Node.js and npm are not installed'
 elif ! sh "$here/packages.sh"; then
   why='npm could not install the packages; the lines above say why'
 elif node "$here/bundle.mjs" "$output"; then

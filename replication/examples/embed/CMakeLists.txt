@@ -1,6 +1,6 @@
 # A separate project, which uses an installed Warren. Warren's own build does not include it; the test
 # examples.embed builds it.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(embed LANGUAGES CXX)
 
 find_package(warren REQUIRED)

@@ -28,7 +28,7 @@ def check_headers(package):
     include = package.prefix / "include/warren"
     source = package.folder / "all.cc"
     source.write_text("".join(f'#include "{header}"\n' for header in public))
-    files = run(package.compiler, "-std=c++20", "-MM", f"-I{include}", source).split()
+    files = run(package.compiler, "-std=c++23", "-MM", f"-I{include}", source).split()
     needed = {pathlib.Path(file) for file in files if file.startswith(str(include))}
     installed = {path for path in include.rglob("*") if path.is_file()}
     assert installed == needed, f"installed, but not needed: {installed - needed}"

@@ -1,6 +1,5 @@
 warren_library(
   NAME transport_grpc
-  EXCEPTIONS
   SOURCES
     byte_buffer.cc
     call_cipher.cc

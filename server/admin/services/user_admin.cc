@@ -64,9 +64,10 @@ class UserAdmin final : public api::UserAdmin::Service {
 
   grpc::Status AuthenticateUser(ServerContext* call, const api::AuthenticateUserRequest* request,
                                 api::Done*) override {
+    net::Peer peer;
+    peer.address = "127.0.0.1";
     const broker::Login login = admin_.broker().LogIn(
-        {.user = request->user(), .secret = base::Secret(request->password())},
-        {.address = "127.0.0.1"});
+        {.user = request->user(), .secret = base::Secret(request->password())}, peer);
     if (login.principal != nullptr) return grpc::Status::OK;
     admin_.calls().AuditorOf(*call)->Record({.event = "login.refused", .user = request->user()},
                                             absl::UnauthenticatedError(login.why_not));

@@ -8,3 +8,4 @@
 #include "proto/preview.pb.h"
 #include "proto/reports.pb.h"
 #include "proto/standby_admin.pb.h"
+#include "tools/cmake/precompiled/broker.h"

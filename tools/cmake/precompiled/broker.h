@@ -9,3 +9,4 @@
 
 #include "amqp/client/connection.h"
 #include "broker/broker.h"
+#include "tools/cmake/precompiled/engine.h"

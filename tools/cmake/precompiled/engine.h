@@ -7,3 +7,4 @@
 #include "replication/node.h"
 #include "replication/session/queue_replica.h"
 #include "replication/session/session.h"
+#include "tools/cmake/precompiled/packages.h"

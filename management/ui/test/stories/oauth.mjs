@@ -68,7 +68,6 @@ async function startProvider(folder, ui, { seconds = 600, secret }) {
 
 // A story with a provider and a node of its own.
 function withProvider(name, { settings = "", ...choices }, run) {
-  if (!URL.parse) return console.log(`skipped: ${name}: oidc-provider needs Node.js 20.18 or later`);
   const play = async ({ page, context, cluster }) => {
     const folder = mkdtempSync(join(tmpdir(), "warren-ui-"));
     const [port] = await freePorts(1);
