@@ -37,6 +37,7 @@ def make_sysroot(options):
     archives = Apt(options.architecture, _CACHE).download(
         [*libraries, "libc6-dev", "protobuf-compiler-grpc", "base-files"])
     root, listing = _sysroot(options.architecture), "".join(f"{file.name}\n" for file in archives)
+    listing += f"gcc {_gcc_version()}\n"
     stamp = root.folder / "packages.txt"
     if not stamp.exists() or stamp.read_text() != listing:
         root.unpack(archives)

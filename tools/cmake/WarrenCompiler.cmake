@@ -55,7 +55,10 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 include_directories("${PROJECT_SOURCE_DIR}")  # Includes are paths from the root: "base/check.h".
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow)
-add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, which has a #warning.
+# Programs that link Warren get these too. Debian's Abseil includes <ciso646>, which has a #warning. A GCC that was built
+# for an old C library, such as conda-forge's, lacks the macro, and would measure timeouts of waits by the wall clock.
+set(WARREN_PUBLIC_OPTIONS -Wno-cpp -D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+add_compile_options(${WARREN_PUBLIC_OPTIONS})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # clang would give some templates other symbols than g++, which has built the system's Abseil.
   add_compile_options(-fclang-abi-compat=17)
@@ -102,6 +105,7 @@ if(WARREN_SANITIZE)
   add_compile_options(${sanitize})
   add_link_options(${sanitize})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    add_compile_options(-Wno-tsan)  # Asio has fences, which ThreadSanitizer ignores.
     # The shared runtimes refuse other preloaded libraries, and that of UBSan ignores log_path.
     add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan;-static-libtsan>")
   endif()
@@ -120,7 +124,7 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND WARREN_MOLD)
 endif()
 find_program(WARREN_CCACHE ccache)
 if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # Checkouts at different paths share only the results of single sources: CMake's groups include absolute paths.
+  # Checkouts at different paths share few results: CMake's groups and precompiled headers include absolute paths.
   # With huge pages, the compiler is a tenth faster. CCACHE_DEPEND saves a run of the preprocessor for each unit.
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true

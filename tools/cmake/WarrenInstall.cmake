@@ -25,6 +25,7 @@ function(warren_install)
     set(target warren_${name})
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
     target_compile_features(${target} INTERFACE cxx_std_23)
+    target_compile_options(${target} INTERFACE "$<INSTALL_INTERFACE:${WARREN_PUBLIC_OPTIONS}>")
     install(TARGETS ${target} EXPORT warren
       ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}"
       INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/warren")
@@ -76,6 +77,7 @@ endfunction()
 # folder can be moved.
 function(_warren_install_pkgconfig)
   set(destination "${CMAKE_INSTALL_LIBDIR}/pkgconfig")
+  list(JOIN WARREN_PUBLIC_OPTIONS " " options)
   file(RELATIVE_PATH to_prefix "/${destination}" "/")
   string(REGEX REPLACE "/$" "" to_prefix "${to_prefix}")
   foreach(name IN LISTS ARGN)

@@ -8,6 +8,10 @@ set(WARREN_ADMIN_FOLDERS "operations|management|server$|server/(admin|cluster|mo
 set(WARREN_BROKER_FOLDERS "broker|auth|cli/backup|cluster|protocols|links|federation|shovel|server|bench$|chaos/(broker|links|partitions|standby|streams)|tests/fuzz")
 set(WARREN_ENGINE_FOLDERS "raft|queue|replication|standby|chaos/(cluster|crash|cuts|nodes|processes|queue_model|sim)|tests/scenario_runner")
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(CMAKE_PCH_PROLOGUE "")  # CMake would mark our headers as those of the system, and hide their warnings.
+endif()
+
 # The compiler refuses precompiled headers if a macro that they use differs. So all their users get these options.
 function(_warren_share_macros target)
   target_compile_options(${target} PRIVATE -pthread)
