@@ -23,7 +23,7 @@ struct Peer {
 
 // "127.0.0.1:5672", "[::1]:5672".
 inline std::string EndText(const std::string& address, uint16_t port) {
-  const bool is_v6 = address.find(':') != std::string::npos;
+  const bool is_v6 = address.contains(':');
   return is_v6 ? absl::StrCat("[", address, "]:", port) : absl::StrCat(address, ":", port);
 }
 // Returns RabbitMQ's name for the connection: "127.0.0.1:53712 -> 127.0.0.1:5672".

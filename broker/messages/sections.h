@@ -20,7 +20,7 @@ inline constexpr std::string_view kSectionsHeader = "x-warren-sections";
 
 // A quick test of encoded properties: false proves that they lack the header.
 inline bool MentionsSections(std::string_view properties) {
-  return properties.find(kSectionsHeader) != std::string_view::npos;
+  return properties.contains(kSectionsHeader);
 }
 bool HasSections(std::string_view properties);
 // Returns the properties with the header, or without it.

@@ -20,7 +20,7 @@ struct UserIdentity {
   // Returns "ann" for an internal user, and "ldap:ann" for another backend's. Different identities
   // have different texts. Links store such texts, so the format must never change.
   std::string ToText() const {
-    return is_internal() && name.find(':') == std::string::npos ? name : backend + ":" + name;
+    return is_internal() && !name.contains(':') ? name : backend + ":" + name;
   }
   // Returns the name of the user in the catalog that has this identity's own limits.
   std::string NameInCatalog() const { return is_internal() ? name : ToText(); }
