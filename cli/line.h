@@ -22,7 +22,7 @@ struct Line {
   std::map<std::string, std::vector<std::string>, std::less<>> values{};
   std::vector<std::string> columns{};  // The requested columns.
 
-  bool Has(std::string_view name) const { return values.find(name) != values.end(); }
+  bool Has(std::string_view name) const { return values.contains(name); }
   std::string Get(std::string_view name, std::string_view otherwise = "") const;
 };
 

@@ -75,7 +75,7 @@ std::vector<ProbedCounts> ProbeSome(io_context* context, client::Connection& con
   queues = queues.first(std::min(queues.size(), channels->size()));  // See channel_max.
   const auto counts = std::make_shared<std::vector<ProbedCounts>>(queues.size());
   const auto pending = std::make_shared<size_t>(queues.size());
-  const auto ask = [&](auto done) {
+  const auto ask = [&](const auto& done) {
     for (size_t i = 0; i < queues.size(); ++i) {
       Probe((*channels)[i].get(), queues[i], [counts, pending, done, i](const ProbedCounts& found) {
         (*counts)[i] = found;
@@ -151,7 +151,7 @@ absl::StatusOr<std::vector<ProbedCounts>> CountReadyMessages(
     const std::vector<ProbedCounts> found = ProbeSome(&context, *connection, next, &channels);
     counts.insert(counts.end(), found.begin(), found.end());
   }
-  const auto close = [&](auto done) { connection->Close([done] { done(true); }); };
+  const auto close = [&](const auto& done) { connection->Close([done] { done(true); }); };
   WARREN_RETURN_IF_ERROR(RunUntilAnswered<bool>(&context, close).status());
   return counts;
 }
