@@ -63,6 +63,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # clang would give some templates other symbols than g++, which has built the system's Abseil.
   add_compile_options(-fclang-abi-compat=17)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # It would call classes that a source sees only through the precompiled headers, from libraries that are not linked.
+  add_compile_options(-fno-devirtualize-speculatively)
+endif()
 if(WARREN_WERROR)
   add_compile_options(-Werror)
 endif()
