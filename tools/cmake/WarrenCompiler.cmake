@@ -6,8 +6,8 @@ option(WARREN_FUZZ "Build the fuzz targets with libFuzzer (clang only)" OFF)
 
 include(CheckCXXSourceCompiles)
 set(needs_gcc_16 "#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= 16); int main() {}")
-check_cxx_source_compiles("${needs_gcc_16}" WARREN_FINDS_GCC_16)
-if(NOT WARREN_FINDS_GCC_16)
+check_cxx_source_compiles("${needs_gcc_16}" WARREN_HAS_GCC_16_BY_DEFAULT)
+if(NOT WARREN_HAS_GCC_16_BY_DEFAULT)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CROSSCOMPILING)
     # clang looks for GCC only in /usr, so it is given the g++ of PATH.
     execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc)
@@ -55,8 +55,8 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 include_directories("${PROJECT_SOURCE_DIR}")  # Includes are paths from the root: "base/check.h".
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow)
-# Programs that link Warren get these too. Debian's Abseil includes <ciso646>, which has a #warning. A GCC that was built
-# for an old C library, such as conda-forge's, lacks the macro, and would measure timeouts of waits by the wall clock.
+# Programs that link Warren get these too. Debian's Abseil includes <ciso646>, which has a #warning. Without the macro,
+# conda-forge's GCC measures the timeouts of condition variables by the wall clock.
 set(WARREN_PUBLIC_OPTIONS -Wno-cpp -D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
 add_compile_options(${WARREN_PUBLIC_OPTIONS})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
@@ -64,7 +64,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-fclang-abi-compat=17)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # It would call classes that a source sees only through the precompiled headers, from libraries that are not linked.
+  # g++ would guess that a virtual call goes to a class from the precompiled headers, whose library may not be linked.
   add_compile_options(-fno-devirtualize-speculatively)
 endif()
 if(WARREN_WERROR)

@@ -51,8 +51,8 @@ function(warren_use_precompiled target level is_test)
     set(layer engine)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND WARREN_SHORT_BUILD AND NOT (is_test AND level STREQUAL "O0"))
-    # One variant serves all but the tests, whose variant has GoogleTest. clang would refuse it because of the
-    # optimisation, which changes only the generation of code. Ninja keeps it up to date.
+    # Only unoptimised tests need other headers, with GoogleTest. All other targets share those for -O2. clang's
+    # validation would refuse them for another optimisation; Ninja keeps them up to date instead.
     set(level O2)
     target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-validate-pch")
   endif()

@@ -41,7 +41,7 @@ install_toolchain() {
     quietly conda-toolchain micromamba create --yes --prefix "$folder" --override-channels --channel conda-forge \
       "$package=$least" || fail "micromamba could not install $package; see the errors above"
     case $program in
-      g++) publish_compiler "$folder" ;;
+      g++) make_default_compiler "$folder" ;;
       cmake)
         rm -rf "$folder/lib/cmake" # Projects that link Warren would find these libraries instead of Debian's.
         ln -sb "$folder"/bin/{cmake,ctest} /usr/local/bin
@@ -52,8 +52,8 @@ install_toolchain() {
   hash -r
 }
 
-# Makes the compiler use Debian's headers and libraries. Of its own folders, programs search only that with its runtime.
-publish_compiler() {
+# Makes the compiler use Debian's headers and libraries. Its programs load only GCC's runtime from conda-forge.
+make_default_compiler() {
   local runtime name
   runtime=$(echo "$1"/lib/gcc/*/16.*)
   sed -i "s|-rpath $1/lib\b|-rpath $runtime|" "$runtime/specs"
