@@ -7,9 +7,9 @@
 #include <nmmintrin.h>
 #define WARREN_CRC_TARGET __attribute__((target("sse4.2")))
 #elif defined(__aarch64__)
+#include <arm_acle.h>
 #include <sys/auxv.h>
-// Only the marked functions may use the instructions, which are optional before ARMv8.1. They are
-// written in assembly, because <arm_acle.h> of clang 14 needs a flag for the whole file.
+// Only the marked functions may use the instructions, which are optional before ARMv8.1.
 #if defined(__clang__)
 #define WARREN_CRC_TARGET __attribute__((target("crc")))
 #else
@@ -135,13 +135,9 @@ WARREN_CRC_TARGET uint32_t Step8(uint32_t state, uint8_t byte) { return _mm_crc3
 #else
 bool HasInstruction() { return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
 WARREN_CRC_TARGET uint64_t Step64(uint64_t state, uint64_t word) {
-  asm("crc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
-  return state;
+  return __crc32cd(static_cast<uint32_t>(state), word);
 }
-WARREN_CRC_TARGET uint32_t Step8(uint32_t state, uint8_t byte) {
-  asm("crc32cb %w0, %w0, %w1" : "+r"(state) : "r"(uint32_t{byte}));
-  return state;
-}
+WARREN_CRC_TARGET uint32_t Step8(uint32_t state, uint8_t byte) { return __crc32cb(state, byte); }
 #endif
 
 }  // namespace

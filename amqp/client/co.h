@@ -9,11 +9,6 @@
 //     co_return co_await co::PublishConfirmed(channel, "", "orders", properties, body);
 //   }
 //
-// Warning: in a co_await expression, g++ 12 destroys temporary closures with captures and temporary
-// aggregates twice. Create them as named variables first, and pass them with std::move(). The
-// options and specs of this client have constructors to avoid this problem; captures of raw
-// pointers are safe.
-//
 // Coroutines take their parameters by value. When a coroutine resumes, the connection or channel
 // may have been closed, so check is_open(). This file is separate from the callback interfaces, so
 // that only code that uses coroutines includes Asio's templates.

@@ -89,7 +89,7 @@ void Transactions::SendSettlements() {
   subscriber_.SendSettlement();
   commit_->settling = queues.size() + 1;
   for (const auto& [group, queue] : queues) {
-    platform_.handles->CatchUp(group, lifetime_.Guard([this, queue = queue](CaughtUp result) {
+    platform_.handles->CatchUp(group, lifetime_.Guard([this, queue](CaughtUp result) {
       if (result != CaughtUp::kExecuted) OnSettledTooLate(*queue);
       OnSettled();
     }));

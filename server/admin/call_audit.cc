@@ -51,7 +51,6 @@ broker::Actor ActorOfCall(const grpc::ServerContextBase& call, std::string_view 
   return actor;
 }
 
-// clang 14 cannot check a LogName in the initialiser of a member.
 broker::AuditEntry FirstEntryOf(std::string_view method) {
   if (method.ends_with("/ExportDefinitions")) return {.event = "definitions.exported"};
   if (method.ends_with("/PeekMessage") || method.ends_with("/FindMessage"))

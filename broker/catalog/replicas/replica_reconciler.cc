@@ -103,7 +103,7 @@ void ReplicaReconciler::AddThoseInTurn() {
     in_turn_.reserve(shard_->groups());
     shard_->ForEachGroup([this](const Group& group) { in_turn_.push_back(group.group()); });
     for (auto& [home, groups] : held_) {
-      absl::erase_if(groups, [this, home = home](GroupId id) { return !IsHeldFor(home, id); });
+      absl::erase_if(groups, [this, home](GroupId id) { return !IsHeldFor(home, id); });
     }
   }
   for (size_t count = 0; count < kInTurnMax && !in_turn_.empty(); ++count) {

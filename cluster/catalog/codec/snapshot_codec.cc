@@ -45,32 +45,30 @@ using Record = wire::SnapshotRecord;
 void WriteVhost(const VhostContent& content, Writer* writer) {
   writer->Add([&](Record* to) { ToWire(*content.vhost, to->mutable_vhost()); });
   for (const auto& [key, parameter] : content.parameters) {
-    writer->Add(
-        [&parameter = parameter](Record* to) { ToWire(*parameter, to->mutable_parameter()); });
+    writer->Add([&parameter](Record* to) { ToWire(*parameter, to->mutable_parameter()); });
   }
   for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
     for (const auto& [name, compiled] : content.Policies(kind)) {
-      writer->Add([kind = kind, &compiled = compiled](Record* to) {
+      writer->Add([kind, &compiled](Record* to) {
         to->mutable_policy()->set_kind(ToWire(kind));
         ToWire(*compiled.policy, to->mutable_policy()->mutable_policy());
       });
     }
   }
   for (const auto& [name, exchange] : content.exchanges) {
-    writer->Add([&exchange = exchange](Record* to) { ToWire(*exchange, to->mutable_exchange()); });
+    writer->Add([&exchange](Record* to) { ToWire(*exchange, to->mutable_exchange()); });
   }
   for (const auto& [name, queue] : content.queues) {
-    writer->Add([&queue = queue](Record* to) { ToWire(*queue, to->mutable_queue()); });
+    writer->Add([&queue](Record* to) { ToWire(*queue, to->mutable_queue()); });
   }
   content.bindings.ForEach([&](const Shared<Binding>& binding) {
     writer->Add([&](Record* to) { ToWire(*binding, to->mutable_binding()); });
   });
   for (const auto& [user, permission] : content.permissions) {
-    writer->Add(
-        [&permission = permission](Record* to) { ToWire(*permission, to->mutable_permission()); });
+    writer->Add([&permission](Record* to) { ToWire(*permission, to->mutable_permission()); });
   }
   for (const auto& [key, topic] : content.topics) {
-    writer->Add([&topic = topic](Record* to) { ToWire(*topic, to->mutable_topic_permission()); });
+    writer->Add([&topic](Record* to) { ToWire(*topic, to->mutable_topic_permission()); });
   }
 }
 
@@ -263,20 +261,17 @@ std::string EncodeSnapshot(const State& state) {
     writer.Add([&](Record* to) { ToWire(*state.site(), to->mutable_site()); });
   }
   for (const auto& [node, member] : state.members()) {
-    writer.Add([&member = member](Record* to) { ToWire(*member, to->mutable_member()); });
+    writer.Add([&member](Record* to) { ToWire(*member, to->mutable_member()); });
   }
   for (const auto& [name, parameter] : state.global_parameters()) {
-    writer.Add([&parameter = parameter](Record* to) {
-      ToWire(*parameter, to->mutable_global_parameter());
-    });
+    writer.Add([&parameter](Record* to) { ToWire(*parameter, to->mutable_global_parameter()); });
   }
   for (const auto& [name, user] : state.users()) {
-    writer.Add([&user = user](Record* to) { ToWire(*user, to->mutable_user()); });
+    writer.Add([&user](Record* to) { ToWire(*user, to->mutable_user()); });
   }
   for (const auto& [name, content] : state.vhosts()) WriteVhost(content, &writer);
   for (const auto& [group, tombstone] : state.groups_to_delete()) {
-    writer.Add(
-        [&tombstone = tombstone](Record* to) { ToWire(tombstone, to->mutable_tombstone()); });
+    writer.Add([&tombstone](Record* to) { ToWire(tombstone, to->mutable_tombstone()); });
   }
   writer.Add([&](Record* to) { to->mutable_end()->set_records(writer.records()); });
   return bytes;
