@@ -107,15 +107,14 @@ absl::StatusOr<Uri> ParseUri(std::string_view text) {
   }
   uri.tls = scheme == "amqps";
   text.remove_prefix(scheme_end + 3);
-  if (text.find('#') != std::string_view::npos)
-    return Bad("fragments are not supported; write %23 for #");
+  if (text.contains('#')) return Bad("fragments are not supported; write %23 for #");
   if (const size_t query = text.find('?'); query != std::string_view::npos) {
     WARREN_RETURN_IF_ERROR(ParseQuery(text.substr(query + 1), &uri));
     text = text.substr(0, query);
   }
   if (const size_t slash = text.find('/'); slash != std::string_view::npos) {
     const std::string_view path = text.substr(slash + 1);
-    if (path.find('/') != std::string_view::npos) {
+    if (path.contains('/')) {
       return Bad("the vhost contains a slash; write %2f instead");
     }
     WARREN_ASSIGN_OR_RETURN(uri.vhost, PercentDecode(path));

@@ -183,7 +183,8 @@ void Broker::AwaitShards() {
 }
 
 absl::Status Broker::StartCatalog() {
-  const auto begun = base::Await<absl::Status>([&](auto done) { core_->BeginCatalog(done); });
+  const auto begun =
+      base::Await<absl::Status>([&](auto done) { core_->BeginCatalog(std::move(done)); });
   WARREN_RETURN_IF_ERROR(begun, absl::StrCat(config_.data_label, ": the catalog"));
   const auto started = std::make_shared<base::Notification>();
   core_->BeginQueues([started] { started->Notify(); });

@@ -104,7 +104,8 @@ cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
   command = cluster::WithOwnUserMark(std::move(command), now->site(),
                                      now->FindUser(now->site().kept_user));
   return base::Await<cluster::Outcome>([&](auto done) {
-    core_->catalog().Submit(0, std::move(command), done, by == nullptr ? "" : by->user());
+    core_->catalog().Submit(0, std::move(command), std::move(done),
+                            by == nullptr ? "" : by->user());
   });
 }
 

@@ -50,11 +50,12 @@ class LocalClient {
   // Calls a function of the Declarer, and waits for its result.
   template <typename Function, typename... Arguments>
   Refusal Call(Function function, Arguments... arguments) {
-    return Declare([=](Declarer& declarer, DoneFn done) mutable {
-      (declarer.*function)(
-          std::move(arguments)...,
-          [done = std::move(done)](const auto& result) mutable { done(RefusalOf(result)); });
-    });
+    return Declare(
+        [function, ... arguments = std::move(arguments)](Declarer& declarer, DoneFn done) mutable {
+          (declarer.*function)(
+              std::move(arguments)...,
+              [done = std::move(done)](const auto& result) mutable { done(RefusalOf(result)); });
+        });
   }
 
   // Publishes a message without waiting. During an alarm, only administrators can publish.

@@ -20,7 +20,7 @@ using replication::ShardNo;
 // Calls begin(shard, answer) on the shard and waits until answer(result) is called.
 template <typename Result, typename Begin>
 Result Await(replication::Node& node, ShardNo shard, Begin begin) {
-  return base::Await<Result>([&](auto answer) {
+  return base::Await<Result>([&](const auto& answer) {
     node.Post(shard, [&begin, answer](Shard& owner) { begin(owner, answer); });
   });
 }

@@ -59,7 +59,8 @@ void LinkChannels::Open(Next opened) {
 
 template <typename Declare>
 void LinkChannels::Probe(std::string what, Declare declare, Found found) {
-  run_->OpenChannel(End::kSource, [this, what = std::move(what), declare, found = std::move(found)](
+  run_->OpenChannel(End::kSource, [this, what = std::move(what), declare = std::move(declare),
+                                   found = std::move(found)](
                                       absl::StatusOr<std::shared_ptr<Channel>> opened) mutable {
     if (!opened.ok()) return Fail("cannot open a channel", opened.status());
     const std::shared_ptr<Channel> channel = *std::move(opened);

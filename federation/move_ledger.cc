@@ -92,6 +92,7 @@ void MoveLedger::OnWritten(Record* record, bool is_open, bool is_stored) {
   records_.erase(std::string(record->vhost));
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): shared_from_this() succeeds, as `ledger_` owns it.
 MoveTally::~MoveTally() {
   const absl::MutexLock lock(&ledger_->mutex_);
   if (--record_.tallies == 0 && !record_.is_writing) ledger_->Write(&record_);

@@ -224,7 +224,7 @@ void Forwarder::Publish(HeldMessage message) {
 // link's own. Most messages need neither, which a search in their bytes shows.
 void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoing) {
   const auto has = [outgoing](std::string_view name) {
-    return outgoing->properties.find(name) != std::string_view::npos;
+    return outgoing->properties.contains(name);
   };
   const bool is_planted =
       message.nacks > 0 && base::IsPlanted<LinkBug::kRetryToAllQueues>(run_->planted_bug());

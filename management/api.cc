@@ -97,7 +97,7 @@ Lane LaneOf(const Route& route, const net::HttpRequest& http) {
 bool ListsClients(const Route& route) {
   for (const char* const part : {"/connections", "/channels", "/consumers", "/stream/publishers",
                                  "/overview", "/deprecated-features/used"}) {
-    if (route.path.find(part) != std::string_view::npos) return true;
+    if (route.path.contains(part)) return true;
   }
   return route.method == "GET" && route.path == "/api/queues/{vhost}/{name}";
 }

@@ -87,7 +87,7 @@ constexpr ForPath kBodies[] = {
 template <size_t kSize>
 const char* Find(const ForPath (&table)[kSize], std::string_view path) {
   for (const ForPath& entry : table) {
-    if (path.find(entry.part) != std::string_view::npos) return entry.text;
+    if (path.contains(entry.part)) return entry.text;
   }
   return "";
 }

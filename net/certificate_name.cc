@@ -118,7 +118,7 @@ std::string NameOfCertificate(X509* certificate, const TlsSettings& settings) {
       name = AlternativeName(certificate, settings);
       break;
   }
-  const bool is_good = name.size() <= kNameBytesMax && name.find('\0') == std::string::npos;
+  const bool is_good = name.size() <= kNameBytesMax && !name.contains('\0');
   return is_good ? name : std::string();
 }
 

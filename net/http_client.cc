@@ -354,7 +354,8 @@ HttpClient::CallId HttpClient::Send(HttpCall call, ReplyFn done) {
 }
 
 absl::StatusOr<HttpReply> HttpClient::SendAndWait(HttpCall call) {
-  return base::Await<absl::StatusOr<HttpReply>>([&](auto done) { Send(std::move(call), done); });
+  return base::Await<absl::StatusOr<HttpReply>>(
+      [&](auto done) { Send(std::move(call), std::move(done)); });
 }
 
 void HttpClient::Cancel(CallId id) { thread_->Cancel(id); }

@@ -48,7 +48,7 @@ std::vector<RevocationList> DecodeRevocationLists(std::string_view bytes) {
   if (input == nullptr) return {};
   const absl::Cleanup clear_errors = [] { ERR_clear_error(); };
   std::vector<RevocationList> lists;
-  if (bytes.find("-----BEGIN ") == std::string_view::npos) {
+  if (!bytes.contains("-----BEGIN ")) {
     if (X509_CRL* const list = d2i_X509_CRL_bio(input.get(), nullptr))
       lists.emplace_back(list, X509_CRL_free);
     return lists;

@@ -11,7 +11,7 @@ namespace warren::net {
 std::optional<Network> Network::Parse(std::string_view text) {
   const size_t slash = text.find('/');
   std::string address(text.substr(0, slash));
-  const bool is_v4 = address.find(':') == std::string::npos;
+  const bool is_v4 = !address.contains(':');
   if (is_v4) address.insert(0, "::ffff:");
   Network network;
   if (inet_pton(AF_INET6, address.c_str(), network.first_.data()) != 1) return std::nullopt;

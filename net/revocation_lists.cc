@@ -23,7 +23,7 @@ bool ShouldBeList(const std::filesystem::path& file, const std::string& bytes) {
   const std::string extension = file.extension().string();
   const bool is_hashed =
       extension.size() == 3 && extension[1] == 'r' && extension[2] >= '0' && extension[2] <= '9';
-  return is_hashed || extension == ".crl" || bytes.find("BEGIN X509 CRL") != std::string::npos;
+  return is_hashed || extension == ".crl" || bytes.contains("BEGIN X509 CRL");
 }
 
 absl::Status ReadListsOf(const std::string& key, const std::string& directory,

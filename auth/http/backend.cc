@@ -130,7 +130,7 @@ void Backend::Request(std::string Settings::*url, const net::HttpFields& paramet
     call.fields = {{"Content-Type", "application/x-www-form-urlencoded"}};
     call.body = net::EncodeForm(parameters);
   } else {
-    call.url += (call.url.find('?') == std::string::npos ? "?" : "&") + net::EncodeForm(parameters);
+    call.url += (call.url.contains('?') ? "&" : "?") + net::EncodeForm(parameters);
   }
   client_.Send(std::move(call),
                [done = std::move(done)](const absl::StatusOr<net::HttpReply>& reply) mutable {

@@ -163,7 +163,7 @@ const char* RefusalOf(const broker::Credentials& credentials, bool checks_passwo
   }
   if (password.empty()) return "the password is empty";
   // A server may end the password there, and find it empty.
-  if (password.find('\0') != std::string::npos) return "the password contains a zero byte";
+  if (password.contains('\0')) return "the password contains a zero byte";
   return password.size() > kCredentialBytesMax ? "the password is too long" : nullptr;
 }
 

@@ -106,7 +106,7 @@ int Stream::Repeat(int16_t events, absl::FunctionRef<int()> call) {
 }
 
 absl::Status Stream::Connect(const std::string& host, uint16_t port) {
-  const bool is_ipv6 = host.find(':') != std::string::npos;
+  const bool is_ipv6 = host.contains(':');
   name_ = absl::StrCat(is_ipv6 ? "[" : "", host, is_ipv6 ? "]:" : ":", port);
   const auto resolver = replication::NameResolver::OfProcess();
   resolver->Refresh(name_);

@@ -7,8 +7,8 @@ namespace {
 
 bool IsSpecialInDn(std::string_view value, size_t at) {
   const char c = value[at];
-  return c == '\0' || std::string_view(",+\"\\<>;").find(c) != std::string_view::npos ||
-         (c == '#' && at == 0) || (c == ' ' && (at == 0 || at + 1 == value.size()));
+  return c == '\0' || std::string_view(",+\"\\<>;").contains(c) || (c == '#' && at == 0) ||
+         (c == ' ' && (at == 0 || at + 1 == value.size()));
 }
 
 void AppendEscaped(std::string_view value, Escaping escaping, std::string* text) {
@@ -54,8 +54,7 @@ Variables::Value Variables::Find(std::string_view variable) const {
 
 std::string Fill(std::string_view pattern, const Variables& variables, Escaping escaping) {
   constexpr size_t kNameBytesMax = 16;
-  const bool keeps_domain = escaping == Escaping::kUserName &&
-                            pattern.find('=') == std::string_view::npos &&
+  const bool keeps_domain = escaping == Escaping::kUserName && !pattern.contains('=') &&
                             DomainEnd(variables.username) > 0;
   std::string text;
   for (size_t begin = 0; (begin = pattern.find("${")) != std::string_view::npos;) {

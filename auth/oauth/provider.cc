@@ -18,7 +18,7 @@ const ProviderSettings* FindProvider(const Settings& settings, const std::string
 
 std::string WithQuery(const std::string& url, const Parameters& parameters) {
   if (parameters.empty()) return url;
-  return absl::StrCat(url, url.find('?') == std::string::npos ? "?" : "&",
+  return absl::StrCat(url, url.contains('?') ? "&" : "?",
                       net::EncodeForm({parameters.begin(), parameters.end()}));
 }
 

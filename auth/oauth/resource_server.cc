@@ -29,7 +29,7 @@ struct ScopeSet {
 };
 
 ServerSettings Inherit(ServerSettings server, const ServerSettings& root) {
-  const auto inherit = [&](auto member, auto fallback) {
+  const auto inherit = [&](auto member, const auto& fallback) {
     if (!(server.*member).has_value()) server.*member = (root.*member).value_or(fallback);
   };
   inherit(&ServerSettings::scope_prefix, server.id + ".");

@@ -143,7 +143,7 @@ std::string RedactUris(std::string_view text) {
 void AppendLogValue(std::string* out, std::string_view value) {
   // Redact before truncating: otherwise the '@' that marks a password could be cut off.
   std::string redacted;
-  if (value.find(kSchemeEnd) != value.npos) {
+  if (value.contains(kSchemeEnd)) {
     redacted = RedactUris(value);
     value = redacted;
   }

@@ -97,8 +97,8 @@ absl::Status ReadProducer(const amqp::TableView& headers, ProducerOwner owner,
 
 // All headers that concern queues contain one of these names. Most messages have none.
 bool MayConcernQueues(const amqp::TableView& headers) {
-  return headers.bytes().find("x-warren-") != std::string_view::npos ||
-         headers.bytes().find("x-deduplication-header") != std::string_view::npos;
+  return headers.bytes().contains("x-warren-") ||
+         headers.bytes().contains("x-deduplication-header");
 }
 
 }  // namespace

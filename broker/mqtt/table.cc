@@ -288,7 +288,7 @@ void Table::ReadChange(base::Reader* record) {
   if (!ticket) return;
   if (loading_) return static_cast<void>(loading_->emplace_back(next_, record->rest()));
   if (base::IsPlanted<PlantedBug::kMqttRetainedIsLocal>(platform_.config->planted_bug) && !is_own &&
-      record->rest().find("retained/") != std::string_view::npos)
+      record->rest().contains("retained/"))
     return;
   const bool is_applied = Apply(record->rest(), next_);
   if (!is_own) return;

@@ -85,7 +85,7 @@ std::string Intercept(const amqp::PropertiesView& properties, const Interceptors
 bool MayHaveCopies(const amqp::PropertiesView& properties) {
   const auto headers = properties.headers();
   // Also finds "BCC".
-  return headers && headers->bytes().find("CC") != std::string_view::npos;
+  return headers && headers->bytes().contains("CC");
 }
 
 absl::Status TakeKeys(const amqp::Table& headers, std::string_view name,

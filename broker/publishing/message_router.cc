@@ -75,7 +75,7 @@ RoutingResult MessageRouter::RouteByTopic(const Topology& topology, const VhostV
                                           const Publication& publication) {
   const std::optional<mqtt::Envelope> envelope = mqtt::Envelope::Of(publication.head);
   const bool has_one_key = !envelope || (envelope->topic.size() <= amqp::kShortStringMax &&
-                                         envelope->topic.find('.') == std::string_view::npos);
+                                         !envelope->topic.contains('.'));
   const bool names_a_queue = exchange.record().name.empty();  // As for a moved message.
   if (has_one_key || names_a_queue || !envelope->HasTopicOf(publication.head))
     return RouteByKeys(topology, vhost, exchange, publication);

@@ -301,7 +301,7 @@ void ShardBroker::Tick() {
 }
 
 template <typename Task>
-void ShardBroker::OnAllShards(Task task) {
+void ShardBroker::OnAllShards(const Task& task) {
   for (ShardNo shard = 0; shard < shared_->shards.size(); ++shard) {
     ShardBroker* const target = shared_->shards[shard];
     shared_->node->Post(shard, [target, task](Shard&) { task(*target); });

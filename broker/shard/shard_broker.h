@@ -175,7 +175,7 @@ class ShardBroker {
   void AnswerDeadLetters(replication::GroupId group, queue::ConfirmDeadLetters answers);
   void BeginNodeTasks();
   template <typename Task>  // Calls task(ShardBroker&) on each shard's thread.
-  void OnAllShards(Task task);
+  void OnAllShards(const Task& task);
   void SendCountChanges();
   void BeginClients();
   bool AdmitSocket();

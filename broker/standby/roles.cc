@@ -33,7 +33,7 @@ absl::Status Pair(Pairing pairing, uint64_t random, Site* site) {
   for (const std::string& address : pairing.peer_addresses) {
     const size_t colon = address.rfind(':');
     uint32_t port = 0;
-    if (colon == 0 || colon == std::string::npos || address.find('/') != std::string::npos ||
+    if (colon == 0 || colon == std::string::npos || address.contains('/') ||
         !absl::SimpleAtoi(address.substr(colon + 1), &port) || port == 0 || port > UINT16_MAX)
       return absl::InvalidArgumentError(absl::StrCat("'", address, "' is not host:port"));
   }

@@ -30,6 +30,7 @@ class ReadService {
   using FindShareFn = std::function<std::shared_ptr<ReadShare>()>;  // That of the stream's vhost.
 
   // All pointers must outlive it.
+  // NOLINTNEXTLINE(readability-function-size): one parameter for each member.
   ReadService(replication::Group* group, const Segments* segments, const ChunkTimes* chunk_times,
               const base::Clock* clock, FindShareFn find_share, PlantedBug bug)
       : group_(group),

@@ -102,7 +102,7 @@ void Ending::Run() {
   for (const std::string& queue : owing) world_->AddConsumer(queue);
   ForEachQueue(world_->CatalogOf(*world_->nodes().front()), [this](const cluster::Queue& queue) {
     // Simulations with other users have their own books.
-    if (queue.name.find(kHealed) != std::string::npos && world_->ledger().published() > 0)
+    if (queue.name.contains(kHealed) && world_->ledger().published() > 0)
       world_->AddConsumer(queue.name);
   });
   const std::pair<std::string_view, std::string (Ending::*)() const> rules[] = {

@@ -71,8 +71,7 @@ class ClassicApplication final : public Consumer {
     client_.Tell(amqp::BasicNack{.delivery_tag = message.tag, .requeue = true});
   }
   void OnChannelClosed(uint16_t code, std::string_view text) override {
-    if (text.find("inequivalent") == std::string_view::npos)
-      return Consumer::OnChannelClosed(code, text);
+    if (!text.contains("inequivalent")) return Consumer::OnChannelClosed(code, text);
     world_->timeline().Violated("FirstTypeIsAccepted", std::string(text));
   }
 

@@ -74,12 +74,12 @@ void Purger::OnConfirm(uint64_t /*last*/, bool /*multiple*/, bool is_stored) {
 }
 
 void Purger::OnChannelClosed(uint16_t code, std::string_view text) {
-  if (text.find("no queue") != std::string_view::npos) {
+  if (text.contains("no queue")) {
     return world_->timeline().Violated(
         "RefusalsAreFinal",
         fmt::format("queue {} is gone, although no deletion has succeeded", queue()));
   }
-  if (text.find("not empty") != std::string_view::npos) is_busy_ = false;
+  if (text.contains("not empty")) is_busy_ = false;
   User::OnChannelClosed(code, text);
 }
 

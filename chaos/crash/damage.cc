@@ -26,7 +26,7 @@ std::string ReadAll(log::SimulatedDisk& disk, const std::string& path) {
 
 // Returns nullopt if the file is not a segment or its header is unreadable.
 std::optional<log::SegmentScan> Scan(log::SimulatedDisk& disk, const std::string& path) {
-  if (path.find("/segment-") == std::string::npos) return std::nullopt;
+  if (!path.contains("/segment-")) return std::nullopt;
   const std::string raw = ReadAll(disk, path);
   if (raw.size() < kBlockBytes) return std::nullopt;
   const auto life = log::DecodeSegmentHeader(std::string_view(raw).substr(0, kBlockBytes));
@@ -41,13 +41,13 @@ std::string PickFile(const log::SimulatedDisk& disk, base::Rng& rng) {
   std::vector<std::string> streams;
   std::vector<std::string> others;
   for (const std::string& path : disk.Files()) {
-    const bool has_no_data = path.find("/reserve") != std::string::npos || path.ends_with("/LOCK");
+    const bool has_no_data = path.contains("/reserve") || path.ends_with("/LOCK");
     if (has_no_data) continue;
-    if (path.find("/streams/") != std::string::npos) {
+    if (path.contains("/streams/")) {
       streams.push_back(path);
       continue;
     }
-    const bool is_segment = path.find("/segment-") != std::string::npos;
+    const bool is_segment = path.contains("/segment-");
     (is_segment ? segments : path.ends_with(".sst") ? tables : others).push_back(path);
   }
   if (!streams.empty() && rng.OneIn(2)) return streams[rng.Below(streams.size())];

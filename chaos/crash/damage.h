@@ -18,9 +18,9 @@ struct DamageDone {
   uint64_t offset = 0;  // Start and end of the damage.
   uint64_t end = 0;
 
-  bool IsInStore() const { return path.find("/store/") != std::string::npos; }
-  bool IsInEntryFile() const { return path.find("/streams/") != std::string::npos; }
-  bool IsInSegment() const { return path.find("/segment-") != std::string::npos; }
+  bool IsInStore() const { return path.contains("/store/"); }
+  bool IsInEntryFile() const { return path.contains("/streams/"); }
+  bool IsInSegment() const { return path.contains("/segment-"); }
 };
 std::string Describe(const DamageDone& damage);
 

@@ -55,8 +55,7 @@ DamageTrial::Fault DamageTrial::JudgeRefusal(const absl::Status& status) const {
                        status.ToString());
   }
   const std::string message(status.message());
-  const bool is_named = message.find(NameIn(damage_.path)) != std::string::npos ||
-                        message.find("/store") != std::string::npos;
+  const bool is_named = message.contains(NameIn(damage_.path)) || message.contains("/store");
   if (absl::IsDataLoss(status) && is_named) return std::nullopt;
   return fmt::format("after damage of the store, the error does not name the damaged file: {}",
                      status.ToString());

@@ -20,8 +20,8 @@ std::string DamageDisk(log::SimulatedDisk& disk, base::Rng& rng, std::optional<D
   std::vector<std::string> segments;
   std::vector<std::string> tables;
   for (const std::string& path : disk.Files()) {
-    const bool is_of_stream = path.find("/streams/") != std::string::npos;
-    if (is_of_stream || path.find("/segment-") != std::string::npos) segments.push_back(path);
+    const bool is_of_stream = path.contains("/streams/");
+    if (is_of_stream || path.contains("/segment-")) segments.push_back(path);
     if (path.ends_with(".sst")) tables.push_back(path);
   }
   const bool in_store = !how.has_value() && !tables.empty() && rng.OneIn(2);

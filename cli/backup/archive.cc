@@ -148,7 +148,7 @@ absl::StatusOr<Archive> Archive::Open(const std::string& target, const std::stri
     WARREN_ASSIGN_OR_RETURN(std::unique_ptr<Store> bucket, OpenBucket(target));
     return Archive(std::move(bucket), std::move(key));
   }
-  if (target.empty() || target.find("://") != std::string::npos)
+  if (target.empty() || target.contains("://"))
     return absl::InvalidArgumentError("the target must be a directory or s3://bucket/prefix");
   return Archive(OpenDirectory(target), std::move(key));
 }

@@ -232,7 +232,7 @@ absl::StatusOr<std::unique_ptr<Store>> OpenBucket(std::string_view url) {
   while (bucket.origin.ends_with('/')) bucket.origin.pop_back();
   if (bucket.origin.empty()) {
     // AWS's certificates do not cover a bucket with a dot as a part of the host's name.
-    const bool is_in_host = name.find('.') == std::string::npos;
+    const bool is_in_host = !name.contains('.');
     bucket.origin = absl::StrCat("https://", is_in_host ? name + "." : "", "s3.", bucket.region,
                                  ".amazonaws.com");
     if (is_in_host) bucket.path.clear();

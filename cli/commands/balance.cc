@@ -123,7 +123,7 @@ std::string LossText(const admin::v1::Loss& loss) {
   if (!loss.client().empty()) facts.push_back("connection " + QuotedName(loss.client()));
   absl::StrAppend(&text, ": ", absl::StrJoin(facts, ", "));
   if (loss.detail().empty()) return text;
-  const bool is_name = loss.detail().find(' ') == std::string::npos;
+  const bool is_name = !loss.detail().contains(' ');
   const std::string detail =
       absl::Utf8SafeCHexEscape(is_name ? Words(loss.detail()) : loss.detail());
   return absl::StrCat(text, " (", absl::StrReplaceAll(detail, {{"\\'", "'"}}), ")");

@@ -57,7 +57,7 @@ absl::Status List(Call& call) {
     const bool is_explicit = plugin.enabled() && !plugin.implicit();
     const bool is_hidden = (call.Has("enabled") && !is_explicit) ||
                            (call.Has("implicitly-enabled") && !plugin.enabled());
-    return is_hidden || plugin.name().find(pattern) == std::string::npos;
+    return is_hidden || !plugin.name().contains(pattern);
   });
   Output& output = call.output();
   if (!output.WritesText()) {

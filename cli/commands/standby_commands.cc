@@ -447,7 +447,7 @@ constexpr StandbyStep kStandbySteps[] = {
 
 bool FitsUsage(const Call& call, std::string_view usage) {
   for (const Option& option : call.command().options) {
-    if (call.Has(option.name) && usage.find(option.name) == std::string_view::npos) return false;
+    if (call.Has(option.name) && !usage.contains(option.name)) return false;
   }
   const size_t words = WordsOf(call).size();
   if (usage.starts_with(" ADDRESS")) return words > 0;

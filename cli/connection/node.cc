@@ -198,7 +198,7 @@ absl::StatusOr<NodeAddress> FindNode(const NodeChoice& choice, const LocalNodesF
                                      const NodeNameFn& name_of) {
   const std::string& node = choice.node;
   if (node.empty()) return FindNodeHere(choice, local);
-  if (node.find('/') != std::string::npos) return NodeAddress{.folder = node};
+  if (node.contains('/')) return NodeAddress{.folder = node};
   NodeAddress where;
   where.host = node.substr(node.find('@') + 1);  // The whole text if it contains no '@'.
   const size_t colon = where.host.rfind(':');

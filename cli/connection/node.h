@@ -116,11 +116,12 @@ class Node {
       grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Reply*), Request request) {
     if (absl::Status status = Connect(); !status.ok()) return [status] { return status; };
     const std::shared_ptr<grpc::ClientContext> context = NewContext();
-    auto ended = std::async(std::launch::async, [method, request, context, channel = channel_] {
-      Reply reply;
-      grpc::Status status = (Stub(channel).*method)(context.get(), request, &reply);
-      return std::pair(std::move(status), std::move(reply));
-    });
+    auto ended = std::async(
+        std::launch::async, [method, request = std::move(request), context, channel = channel_] {
+          Reply reply;
+          grpc::Status status = (Stub(channel).*method)(context.get(), request, &reply);
+          return std::pair(std::move(status), std::move(reply));
+        });
     return [this, context, ended = std::move(ended)]() mutable -> absl::StatusOr<Reply> {
       auto [status, reply] = ended.get();
       WARREN_RETURN_IF_ERROR(Finish(*context, status));
@@ -132,7 +133,7 @@ class Node {
   template <typename Stub, typename Request, typename Row, typename OnRow>
   absl::Status Read(std::unique_ptr<grpc::ClientReader<Row>> (Stub::*method)(grpc::ClientContext*,
                                                                              const Request&),
-                    const Request& request, OnRow on_row) {
+                    const Request& request, OnRow&& on_row) {
     WARREN_RETURN_IF_ERROR(Connect());
     const auto context = NewContext();
     Stub stub(channel_);

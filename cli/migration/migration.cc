@@ -124,7 +124,7 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   const std::string url = call->Get("url", TextOf(state, "url"));
   if (url.empty()) return absl::FailedPreconditionError("no migration is in progress");
   WARREN_ASSIGN_OR_RETURN(amqp::HttpUri uri, amqp::ParseHttpUri(url));
-  if (!uri.server.username || uri.target.find('?') != std::string::npos) {
+  if (!uri.server.username || uri.target.contains('?')) {
     return absl::InvalidArgumentError("the URL must have the form http://USER@HOST:15672");
   }
   const bool is_old = IsTrue(state, "is_old");

@@ -70,8 +70,7 @@ bool AccessRules::MayUseTopic(const TopicPermission* topic, Right right,
   if (text.empty()) return routing_key.empty();  // ^$
   // In a binding's key, such an id would be a wildcard for the ids of others.
   const bool is_wildcard = asker.client_id.find_first_of("*#") != std::string_view::npos;
-  if (is_wildcard && right == Right::kRead && text.find("{client_id}") != std::string::npos)
-    return false;
+  if (is_wildcard && right == Right::kRead && text.contains("{client_id}")) return false;
   std::string expanded;
   if (!ExpandTopicPattern(text, asker, &expanded)) return false;
   const auto pattern = patterns_.Get(expanded);

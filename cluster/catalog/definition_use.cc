@@ -127,8 +127,7 @@ void DefinitionUse::Count(Sign sign, const Parameter& parameter) {
                                                      : kExchangeCharge + parsed);
   if (parameter.component == "federation-upstream") {
     upstreams_ += WithSign(sign, 1);
-    if (json.find("\"all-queues\"") != std::string::npos)
-      upstreams_of_all_queues_ += WithSign(sign, 1);
+    if (json.contains("\"all-queues\"")) upstreams_of_all_queues_ += WithSign(sign, 1);
   } else if (parameter.component == "federation-upstream-set") {
     const auto elements = static_cast<size_t>(std::ranges::count(json, '{'));
     if ((set_sizes_[parameter.name] += WithSign(sign, elements)) == 0)

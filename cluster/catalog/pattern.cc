@@ -63,7 +63,7 @@ bool IsRiskyForRe2(std::string_view pattern) {
   static const RE2 risky(
       R"([\x80-\xff]|\\[vpPx0-9]|[{,]0\d|\[:[<>^]|.\(\?[a-zA-Z-]*i|i:|\(\?<\w+>)", RE2::Latin1);
   return RE2::PartialMatch({pattern.data(), pattern.size()}, risky) ||
-         (pattern.find('|') != std::string_view::npos && HasCasePair(pattern));
+         (pattern.contains('|') && HasCasePair(pattern));
 }
 
 // A pattern as RE2 has compiled it.
@@ -180,7 +180,7 @@ absl::StatusOr<std::string> InCommonSyntax(std::string_view pattern) {
                           RE2::Latin1);
   re2::StringPiece rest(pattern.data(), pattern.size());
   std::string common;
-  const bool may_ignore_case = kPropertiesIgnoreCase && pattern.find("(?") != pattern.npos;
+  const bool may_ignore_case = kPropertiesIgnoreCase && pattern.contains("(?");
   static const RE2 comment(R"(([^\n]*))", RE2::Latin1);
   static const RE2 extends(R"(\(\?[^-#C]*x.*)", RE2::Latin1);
   bool is_in_class = false;

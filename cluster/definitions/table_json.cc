@@ -111,7 +111,7 @@ bool SurvivesJson(const Value& value) {
   if (const amqp::Array* const array = value.AsArray()) {
     return std::ranges::all_of(*array, [](const Value& each) { return SurvivesJson(each); });
   }
-  return std::string_view("VtbBsuIil").find(value.tag()) != std::string_view::npos;
+  return std::string_view("VtbBsuIil").contains(value.tag());
 }
 
 bool SurvivesJson(const amqp::Table& table) {

@@ -88,9 +88,8 @@ operations::QueueFigures FiguresFor(const Context& context, const Request& reque
   *question.mutable_ranges() = request.sample_ranges;
   if (only != nullptr) question.set_group(only->group.value());
   // The leaders must read a message for that.
-  question.set_with_head_timestamps(only != nullptr ||
-                                    request.query.Get("columns").find("head_message_timestamp") !=
-                                        std::string::npos);
+  question.set_with_head_timestamps(
+      only != nullptr || request.query.Get("columns").contains("head_message_timestamp"));
   return operations::QueueFigures(context, question);
 }
 

@@ -182,7 +182,7 @@ std::shared_ptr<const Binding> FindBinding(const Context& context, const Request
   // Clients put the key into the path without encoding it again, so it was decoded once too often.
   for (const auto& binding : bindings) {
     const bool has_hash = !binding->arguments.empty();
-    if (!has_hash && wanted.find('~') != std::string::npos) continue;  // It separates key and hash.
+    if (!has_hash && wanted.contains('~')) continue;  // It separates key and hash.
     if ((!has_hash && binding->key == wanted) ||
         base::DecodePercent(PropertiesKey(*binding)) == wanted) {
       return binding;

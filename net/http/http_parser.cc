@@ -26,7 +26,7 @@ constexpr std::string_view kHeadEnd = "\r\n\r\n";
 
 bool IsTokenCharacter(char c) {
   return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-         std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+         std::string_view("!#$%&'*+-.^_`|~").contains(c);
 }
 bool IsToken(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), IsTokenCharacter);
@@ -146,7 +146,7 @@ size_t HttpRequestParser::ParseHead(std::string_view bytes) {
   const size_t end = head.find(kHeadEnd);
   if (end == std::string_view::npos) {
     if (bytes.size() < limits_.header_bytes_max) return 0;
-    const bool has_line = head.find("\r\n") != std::string_view::npos;
+    const bool has_line = head.contains("\r\n");
     Refuse(has_line ? 431 : 414, absl::StrCat(has_line ? "the header fields are" : "the path is",
                                               " longer than ", limits_.header_bytes_max, " bytes"));
     return 0;
@@ -159,8 +159,7 @@ size_t HttpRequestParser::ParseHead(std::string_view bytes) {
     return 0;
   }
   const std::string_view fields = head.substr(0, end);
-  if (fields.find("\r\n ") != std::string_view::npos ||
-      fields.find("\r\n\t") != std::string_view::npos) {
+  if (fields.contains("\r\n ") || fields.contains("\r\n\t")) {
     Refuse(400, "a header field spans several lines");
     return 0;
   }
@@ -180,7 +179,7 @@ void HttpRequestParser::CheckHead() {
     if (absl::EqualsIgnoreCase(name, "Host")) ++hosts;
     if (absl::EqualsIgnoreCase(name, "Content-Length")) {
       ++lengths;
-      if (value.find(',') != std::string::npos) ++lengths;
+      if (value.contains(',')) ++lengths;
     }
     if (absl::EqualsIgnoreCase(name, "Transfer-Encoding")) {
       if (!is_version_1_1_) return Refuse(400, "HTTP/1.0 has no Transfer-Encoding");

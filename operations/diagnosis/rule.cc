@@ -185,7 +185,7 @@ std::string CountText(uint64_t count, const char* noun) {
 std::string ShellWord(std::string_view word) {
   const auto is_plain = [](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           std::string_view("._-:/@").find(c) != std::string_view::npos;
+           std::string_view("._-:/@").contains(c);
   };
   if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
   return absl::StrCat("'", absl::StrReplaceAll(base::Text(word), {{"'", R"('\'')"}}), "'");

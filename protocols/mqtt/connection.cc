@@ -68,6 +68,7 @@ Reason ReasonOf(const amqp::ReplyError& error) {
                                                                   : Reason::kUnspecified;
 }
 
+// NOLINTNEXTLINE(readability-function-size): five of the parameters are for SocketClient.
 Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer,
                        std::string_view name, const Config* config, absl::AnyInvocable<void()> wake,
                        const net::ConversationPort* port)

@@ -56,6 +56,7 @@ std::string ReceiptHeader(const Frame& frame) {
   return line;
 }
 
+// NOLINTNEXTLINE(readability-function-size): five of the parameters are for SocketClient.
 Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer,
                        std::string_view name, const Config* config, absl::AnyInvocable<void()> wake)
     : SocketClient(platform, id, std::move(peer), {.name = name, .version = "", .label = "stomp"},

@@ -93,7 +93,7 @@ absl::StatusOr<Address> ParseDestination(std::string_view text, const Config& co
   const auto invalid = [text] {
     return absl::StrCat("'", base::Text(text), "' is not a valid destination");
   };
-  if (prefix == nullptr && text.find('/') != std::string_view::npos) {
+  if (prefix == nullptr && text.contains('/')) {
     return absl::NotFoundError(invalid() +
                                "; it must begin with /queue/, /amq/queue/, /topic/, /exchange/, "
                                "/temp-queue/ or /reply-queue/");

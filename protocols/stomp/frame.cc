@@ -35,9 +35,7 @@ void AppendEscaped(std::string_view text, std::string* out) {
   }
 }
 
-bool IsText(std::string_view text) {
-  return text.find('\0') == std::string_view::npos && base::IsUtf8(text);
-}
+bool IsText(std::string_view text) { return !text.contains('\0') && base::IsUtf8(text); }
 
 std::string TooLarge(const char* what, uint64_t bytes_max) {
   return absl::StrCat(what, " is larger than the maximum of ", bytes_max, " bytes");
@@ -80,7 +78,7 @@ FrameParser::Result FrameParser::ParseHead(std::string_view input, size_t* at,
     size_ += part.size() + (is_complete ? 1 : 0);
     const uint64_t bytes_max = std::min<uint64_t>(frame_bytes_max, kHeadBytesMax);
     if (size_ > bytes_max) return Fail(TooLarge("the head of the frame", bytes_max));
-    if (part.find('\0') != std::string_view::npos) return Fail("the frame ends within its headers");
+    if (part.contains('\0')) return Fail("the frame ends within its headers");
     line_ += part;
     if (!is_complete) break;
     if (line_.ends_with('\r')) line_.pop_back();

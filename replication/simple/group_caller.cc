@@ -30,7 +30,7 @@ uint64_t RandomClientId() {
 template <typename Next>
 GroupCaller::Job Then(GroupCaller::Job job, Next next) {
   GroupCaller::Job first{.shard = job.shard, .until = job.until, .done = nullptr};
-  first.done = [rest = std::move(job), then = std::move(next)](Result result) mutable {
+  first.done = [rest = std::move(job), then = std::move(next)](Result&& result) mutable {
     then(std::move(result), std::move(rest));
   };
   return first;

@@ -40,14 +40,14 @@ std::string Load(const std::string& path) {
 bool Belongs(const std::string& path, DamagedPart part) {
   switch (part) {
     case DamagedPart::kSegments:
-      return path.find("/log/segment-") != std::string::npos;
+      return path.contains("/log/segment-");
     case DamagedPart::kWatermark:
       return path.ends_with("/log/watermark");
     case DamagedPart::kStore:
     case DamagedPart::kSnapshot:
       return path.ends_with(".sst");
     case DamagedPart::kManifest:
-      return path.find("/store/MANIFEST-") != std::string::npos;
+      return path.contains("/store/MANIFEST-");
     case DamagedPart::kCurrent:
       return path.ends_with("/store/CURRENT");
   }

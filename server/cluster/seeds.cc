@@ -64,7 +64,7 @@ Seeds FromDns(const std::string& name, size_t expected, const std::string& self,
   const auto [host, port] = HostAndPort(self);
   const std::vector<std::string> found = resolve(name);
   for (const std::string& address : found) {
-    const bool is_v6 = address.find(':') != std::string::npos;
+    const bool is_v6 = address.contains(':');
     seeds.addresses.push_back(is_v6 ? absl::StrCat("[", address, "]:", port)
                                     : absl::StrCat(address, ":", port));
   }

@@ -31,7 +31,7 @@ bool Overlap(const net::Endpoint& a, const net::Endpoint& b) {
   if (a.port == 0 || a.port != b.port) return false;
   const auto covers = [](const std::string& address, const std::string& other) {
     if (address.empty() || address == "::") return true;
-    return address == "0.0.0.0" && other.find(':') == std::string::npos;
+    return address == "0.0.0.0" && !other.contains(':');
   };
   return a.address == b.address || covers(a.address, b.address) || covers(b.address, a.address);
 }

@@ -252,7 +252,7 @@ using Choices = std::vector<std::pair<std::string, Enum>>;
 
 // If a value has several names, the first one is printed.
 template <typename P, typename Enum>
-Key ChoiceKey(KeyDescription description, P place, Choices<Enum> choices) {
+Key ChoiceKey(KeyDescription description, P place, const Choices<Enum>& choices) {
   std::string expects;
   for (const auto& [name, value] : choices) {
     absl::StrAppend(&expects, expects.empty() ? "" : ", ", name);

@@ -14,13 +14,12 @@ namespace {
 
 bool NeedsQuotes(const std::string& value) {
   constexpr std::string_view kSpace = " \t\r";
-  if (value.empty() || value.front() == '\'' || value.find('#') != std::string::npos) return true;
-  return kSpace.find(value.front()) != std::string_view::npos ||
-         kSpace.find(value.back()) != std::string_view::npos;
+  if (value.empty() || value.front() == '\'' || value.contains('#')) return true;
+  return kSpace.contains(value.front()) || kSpace.contains(value.back());
 }
 
 std::string QuotedIfNeeded(const std::string& value) {
-  if (value.find('\n') != std::string::npos) return absl::StrCat("'''\n", value, "\n'''");
+  if (value.contains('\n')) return absl::StrCat("'''\n", value, "\n'''");
   if (!NeedsQuotes(value)) return value;
   return absl::StrCat("'", absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"'", "\\'"}}), "'");
 }

@@ -16,7 +16,7 @@ std::string ConsulSeconds(absl::Duration duration) {
 }
 
 std::string ConsulAddress(const std::string& host, const std::string& port) {
-  const bool is_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
+  const bool is_v6 = host.contains(':') && !host.starts_with('[');
   return is_v6 ? absl::StrCat("[", host, "]:", port) : absl::StrCat(host, ":", port);
 }
 

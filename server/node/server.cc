@@ -345,7 +345,7 @@ void RunningServer::DisconnectClients(const std::string& why) {
   // The links of a migration end by themselves, and may first have to hand their queues over.
   const auto must_leave = [outage](const broker::Client& client) {
     return outage != broker::Outage::kPlanned || !broker::IsInProcess(client.peer()) ||
-           client.Describe().client.find(cluster::kMigrationParameter) == std::string::npos;
+           !client.Describe().client.contains(cluster::kMigrationParameter);
   };
   const uint64_t closed = broker_->CloseConnections(must_leave, why, outage);
   platform_.log.Warning("node.clients_refused", {{"why", why}, {"connections", closed}});

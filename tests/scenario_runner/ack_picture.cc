@@ -23,7 +23,7 @@ std::string DrawAcks(const raft::NodeSet& voters, const Acks& acks) {
         static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&](raft::NodeId other) {
           return AckedBy(acks, other) < acked;
         }));
-    const std::string bar = acks.find(voter) == acks.end() ? "?" : std::string(behind, 'x') + ">";
+    const std::string bar = !acks.contains(voter) ? "?" : std::string(behind, 'x') + ">";
     text += fmt::format("{:<{}} {:>5}    (id={:x})\n", bar, voters.size() + 1, acked.value(),
                         voter.value());
   }

@@ -24,8 +24,7 @@ static_assert(amqp::kTableDepthMax <= kDepthMax, "Decoder must accept all conver
 constexpr size_t kCheckedTextBytesMax = 4096;
 
 bool IsText(std::string_view bytes) {
-  return bytes.size() <= kCheckedTextBytesMax && bytes.find('\0') == std::string_view::npos &&
-         base::IsUtf8(bytes);
+  return bytes.size() <= kCheckedTextBytesMax && !bytes.contains('\0') && base::IsUtf8(bytes);
 }
 
 void WriteStringOrBinary(std::string_view bytes, Writer* writer) {

@@ -137,7 +137,7 @@ void ToAmqp091::PutReplyTo(const Value& address) {
     return PutText(amqp::Property::kReplyTo, text);
   }
   const std::string_view queue = text->substr(kQueueAddressPrefix.size());
-  if (queue.find('%') == std::string_view::npos) return PutText(amqp::Property::kReplyTo, queue);
+  if (!queue.contains('%')) return PutText(amqp::Property::kReplyTo, queue);
   const std::optional<std::string> decoded = base::DecodePercent(queue);
   PutText(amqp::Property::kReplyTo, decoded ? std::string_view(*decoded) : *text);
 }

@@ -210,8 +210,7 @@ class SqlParser {
       return inner;
     }
     const std::string_view token = Peek();
-    const bool is_quoted =
-        !token.empty() && std::string_view("'\"[").find(token[0]) != std::string_view::npos;
+    const bool is_quoted = !token.empty() && std::string_view("'\"[").contains(token[0]);
     if (!is_quoted &&
         (token.empty() || !IsInName(token[0]) || std::ranges::count(kReserved, token) > 0)) {
       FailAtNext();

@@ -29,7 +29,7 @@ absl::Status CheckPem(const std::string& path, const char* what) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return absl::NotFoundError(absl::StrCat("cannot read ", what, " ", path));
   const std::string text{std::istreambuf_iterator<char>(file), {}};
-  if (text.find("-----BEGIN ") == std::string::npos) {
+  if (!text.contains("-----BEGIN ")) {
     return absl::InvalidArgumentError(absl::StrCat(what, " ", path, " is not in PEM form"));
   }
   return absl::OkStatus();

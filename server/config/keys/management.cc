@@ -20,7 +20,7 @@ Key PathPrefixKey() {
         while (value.ends_with('/')) value.remove_suffix(1);
         const bool is_path = std::all_of(value.begin(), value.end(), [](char c) {
           return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-                 std::string_view("/-_.~").find(c) != std::string_view::npos;
+                 std::string_view("/-_.~").contains(c);
         });
         const bool has_slash = value.empty() || value.starts_with('/');
         if (is_path) config->management.path_prefix = (has_slash ? "" : "/") + std::string(value);

@@ -116,7 +116,7 @@ absl::Status SimulatedDisk::Admit(DiskOperation kind, const std::string& path, b
     off_ = *at_risk;
   }
   const auto failure = std::find_if(failures_.begin(), failures_.end(), [&](const Failure& one) {
-    return one.kind == kind && path.find(one.where) != std::string::npos;
+    return one.kind == kind && path.contains(one.where);
   });
   if (failure == failures_.end()) return absl::OkStatus();
   const absl::Status why = base::Annotate(failure->why, path);

@@ -58,6 +58,7 @@ struct DialedSocket::State {
 
 // gRPC calls it for each new socket, before it connects. gRPC owns it.
 struct DialedSocket::Mutator : grpc_socket_mutator {
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): it overlooks the base's initialiser.
   explicit Mutator(std::shared_ptr<State> shared)
       : grpc_socket_mutator(), state(std::move(shared)) {
     static constexpr grpc_socket_mutator_vtable kFunctions = {

@@ -11,9 +11,8 @@ namespace {
 constexpr std::chrono::seconds kTimeout(60);
 
 bool HasAll(const std::string& line, const std::vector<std::string>& parts) {
-  return std::all_of(parts.begin(), parts.end(), [&line](const std::string& part) {
-    return line.find(part) != std::string::npos;
-  });
+  return std::all_of(parts.begin(), parts.end(),
+                     [&line](const std::string& part) { return line.contains(part); });
 }
 
 }  // namespace
