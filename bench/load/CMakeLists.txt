@@ -30,6 +30,8 @@ warren_library(
     warren::amqp10 warren::amqp_client warren::base warren::links_amqp10 warren::mqtt_codec warren::stream warren::stream_codec
     absl::flat_hash_map absl::status absl::statusor absl::strings
     absl::str_format absl::time Boost::headers CLI11::CLI11 fmt::fmt)
+# Asio's coroutine frames use malloc() and free(). g++ inlines only the second, and then reports a mismatch.
+target_compile_options(warren_load PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 warren_program(NAME warren-perf SOURCES main.cc DEPS warren::load)
 
