@@ -319,6 +319,13 @@ TEST_F(RuleTest, LinksAreDeadOrLagButPausedOnesAreNeither) {
                                    "warning lagging_link slow"));
 }
 
+TEST_F(RuleTest, ALinkThatKeepsItsErrorIsReportedWithoutABacklog) {
+  Report('a', R"(links {component: "federation" name: "long" seconds_stalled: 35 error: "it waits"}
+      links {component: "federation" name: "brief" seconds_stalled: 5 error: "it waits"})");
+  EXPECT_THAT(Found(), ElementsAre("warning lagging_link long"));
+  EXPECT_THAT(First().evidence, HasSubstr("it waits"));
+}
+
 TEST_F(RuleTest, LostMessagesAreReportedWithTheirOffsets) {
   Queue("s");
   record_->group = cluster::GroupId(7);

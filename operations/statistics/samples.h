@@ -53,6 +53,7 @@ struct LinkSample {
   std::string title;         // For operators.
   std::string source_queue;  // Empty if the link does not consume from a named queue.
   bool is_down = false;      // Failed, or starting.
+  bool is_stalled = false;   // It runs, but has an error.
   bool is_paused = false;
   std::string error;
   uint64_t failures = 0;

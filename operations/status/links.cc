@@ -217,6 +217,7 @@ LinkSamples SampleLinks(const Host& host) {
     LinkSample& sample = samples[{id.component, id.vhost, id.name, id.worker}];
     sample.is_down = status.state == links::LinkState::kFailed ||
                      status.state == links::LinkState::kStarting || links::IsLingering(status);
+    sample.is_stalled = !sample.is_down && status.flow == links::LinkFlow::kStalled;
     sample.is_paused = status.state == links::LinkState::kPaused;
     sample.failures = status.failures;
     sample.forwarded = status.counters.forwarded;

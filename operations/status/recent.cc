@@ -252,8 +252,14 @@ void PutLinks(const Samples& samples, Window window, Recent* recent) {
     if (link.lag) row.set_lag_seconds(absl::ToDoubleSeconds(*link.lag));
     *row.mutable_failures() = IncreaseOf(window, [&](const Sample& s) { return in(s).failures; });
     *row.mutable_forwarded() = IncreaseOf(window, [&](const Sample& s) { return in(s).forwarded; });
-    for (auto each = samples.rbegin(); each != samples.rend() && in(**each).is_down; ++each)
-      row.set_seconds_down(static_cast<uint32_t>(absl::ToInt64Seconds(now.time - (*each)->time)));
+    const auto seconds_of = [&](bool LinkSample::*state) {
+      auto since = now.time;
+      for (auto each = samples.rbegin(); each != samples.rend() && in(**each).*state; ++each)
+        since = (*each)->time;
+      return static_cast<uint32_t>(absl::ToInt64Seconds(now.time - since));
+    };
+    row.set_seconds_down(seconds_of(&LinkSample::is_down));
+    row.set_seconds_stalled(seconds_of(&LinkSample::is_stalled));
     if (!link.backlog) continue;
     const bool is_whole =
         std::ranges::all_of(window, [&](const auto& s) { return in(*s).backlog.has_value(); });

@@ -76,8 +76,11 @@ TEST(RecentTest, FlowComparesWithTheTimeBeforeTheGrowth) {
 TEST(RecentTest, LinkIsDownSinceItsFirstSampleInThatState) {
   const reports::Recent recent = RecentOf(SamplesUpTo(60, [](uint64_t time, Sample* sample) {
     sample->links[{"shovel", "/", "s", 0}].is_down = time != 20;
+    sample->links[{"shovel", "/", "t", 0}].is_stalled = time != 40;
   }));
   EXPECT_EQ(recent.links().at(0).seconds_down(), 35u);
+  EXPECT_EQ(recent.links().at(0).seconds_stalled(), 0u);
+  EXPECT_EQ(recent.links().at(1).seconds_stalled(), 15u);
 }
 
 TEST(LoadTest, CoversTheLastHalfMinuteAndOmitsWhatIsUnknown) {
