@@ -17,6 +17,7 @@ warren_library(
     queue_hold.cc
     queue_link.cc
     remote_queue.cc
+    rename_marks.cc
     upstream.cc
     upstream_objects.cc
   DEPS
@@ -35,4 +36,5 @@ warren_test(
     path_header_test.cc
     provider_test.cc
     queue_link_test.cc
+    rename_marks_test.cc
   DEPS warren::broker_test_client warren::federation warren::links_testing warren::test_support)

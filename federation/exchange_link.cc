@@ -36,8 +36,11 @@ bool IsError(const absl::Status& status, amqp::ReplyCode code) {
 }  // namespace
 
 ExchangeLink::ExchangeLink(std::shared_ptr<const ExchangeLinkData> data,
-                           std::shared_ptr<UpstreamFeatures> features, Purpose purpose)
-    : data_(std::move(data)), features_(std::move(features)), purpose_(purpose) {}
+                           std::shared_ptr<UpstreamFeatures> features)
+    : data_(std::move(data)), features_(std::move(features)) {}
+
+ExchangeLink::ExchangeLink(std::shared_ptr<const ExchangeLinkData> data, Retirement retirement)
+    : data_(std::move(data)), retirement_(std::move(retirement)) {}
 
 // ---- Set-up -------------------------------------------------------------------------------------
 
@@ -46,7 +49,9 @@ void ExchangeLink::Begin(links::LinkRun* run) {
   origin_ = OriginOf(*run, *data_);
   queue_ = UpstreamQueueName(origin_, *data_);
   channels_.emplace(run, upstream());
-  channels_->Open([this] { purpose_ == Purpose::kRun ? DeclareUpstreamExchange() : Retire(); });
+  declarer_.emplace(run, links::End::kSource);
+  marks_.emplace(run, &*declarer_, origin_, *data_);
+  channels_->Open([this] { retirement_ ? Retire() : DeclareUpstreamExchange(); });
 }
 
 void ExchangeLink::DeclareUpstreamExchange() {
@@ -78,19 +83,20 @@ amqp::Table ExchangeLink::QueueArguments() const {
 void ExchangeLink::DeclareQueue() {
   QueueSpec spec(queue_);
   spec.arguments = QueueArguments();
-  declarer_.emplace(run_, links::End::kSource);
   declarer_->EnsureOwnQueue(
       std::move(spec),
       channels_->OrFail(absl::StrCat("cannot declare the upstream queue '", queue_, "'"), [this] {
-        StartTransfer();
-        ChooseSuffix();
+        marks_->Check(data_->renames, [this] {
+          StartTransfer();
+          ChooseSuffix();
+        });
       }));
 }
 
 void ExchangeLink::StartTransfer() {
   links::Transfer::Options options;
   options.source.consumer.queue = queue_;
-  if (purpose_ == Purpose::kRun) {
+  if (!retirement_) {
     options.source.exchange = upstream().object;
     options.source_expires = upstream().expires_ms.has_value();
   } else {
@@ -107,11 +113,11 @@ void ExchangeLink::StartTransfer() {
 // A queue with a consumer belongs to another cluster that has the old name.
 void ExchangeLink::Retire() {
   channels_->ProbeQueue(queue_, [this](bool exists) {
-    if (!exists) return DeleteExchanges([this] { run_->Finish(); });
+    if (!exists) return StopRouting([this] { run_->Finish(); });
     QueueSpec spec(queue_);
     spec.passive = true;
     channels_->commands().DeclareQueue(spec, [this](const absl::StatusOr<Reply>& reply) {
-      if (reply.ok() && reply->consumers == 0) return DeleteExchanges([this] { StartTransfer(); });
+      if (reply.ok() && reply->consumers == 0) return StopRouting([this] { StartTransfer(); });
       channels_->Fail(
           absl::StrCat("cannot retire the upstream queue '", queue_, "'"),
           reply.ok() ? absl::FailedPreconditionError("it has a consumer") : reply.status());
@@ -119,12 +125,18 @@ void ExchangeLink::Retire() {
   });
 }
 
-void ExchangeLink::DeleteExchanges(LinkChannels::Next next) {
-  amqp::client::Channel& commands = channels_->commands();
-  commands.DeleteExchange(ExchangeName('A'), {}, nullptr);
-  commands.DeleteExchange(
-      ExchangeName('B'), {},
-      channels_->OrFail("cannot delete the internal exchanges", std::move(next)));
+// Afterwards, only the queue with the new name gets messages. So that queue is marked first.
+void ExchangeLink::StopRouting(LinkChannels::Next next) {
+  auto delete_exchanges = [this, next = std::move(next)]() mutable {
+    amqp::client::Channel& commands = channels_->commands();
+    commands.DeleteExchange(ExchangeName('A'), {}, nullptr);
+    commands.DeleteExchange(
+        ExchangeName('B'), {},
+        channels_->OrFail("cannot delete the internal exchanges", std::move(next)));
+  };
+  const std::string& new_name = retirement_->new_name;
+  if (new_name.empty() || new_name == data_->federation_name) return delete_exchanges();
+  marks_->MarkAsReplaced(new_name, std::move(delete_exchanges));
 }
 
 // If a set-up was interrupted, both exchanges exist, and either one may be the one that works. The
@@ -255,6 +267,7 @@ bool ExchangeLink::Prepare(const amqp::client::DeliveryView& delivery,
 // ---- Periodic work ------------------------------------------------------------------------------
 
 void ExchangeLink::OnWake() {
+  marks_->Refresh(data_->renames);
   if (transfer_->other_consumers() == 0) {
     shared_since_.reset();
   } else if (!shared_since_) {
@@ -318,9 +331,12 @@ void ExchangeLink::RepeatBindings() {
 }
 
 std::string ExchangeLink::Problem() const {
-  if (!shared_since_ || run_->Now() - *shared_since_ < kOldConsumerMax) return "";
-  return absl::StrCat("another consumer takes messages from the upstream queue '", queue_,
-                      "': does another cluster have the same name?");
+  if (shared_since_ && run_->Now() - *shared_since_ >= kOldConsumerMax) {
+    return absl::StrCat("another consumer takes messages from the upstream queue '", queue_,
+                        "': does another cluster have the same name?");
+  }
+  // A second queue can last for long, and must not hide why new messages do not arrive.
+  return transfer_ != nullptr && transfer_->Problem().empty() ? marks_->Problem() : "";
 }
 
 boost::json::object ExchangeLink::Describe() const {

@@ -11,6 +11,7 @@
 #include "federation/link_channels.h"
 #include "federation/link_data.h"
 #include "federation/path_header.h"
+#include "federation/rename_marks.h"
 #include "federation/upstream_objects.h"
 #include "links/forwarder.h"
 #include "links/link_logic.h"
@@ -43,12 +44,14 @@ struct UpstreamFeatures {
 // link sends its bindings again every few seconds.
 class ExchangeLink final : public links::LinkLogic {
  public:
-  enum class Purpose : uint8_t {
-    kRun,
-    kRetire,  // Removes the bindings, moves the messages that wait, and deletes the queue.
+  // For a link with a former name of the cluster: it removes the bindings, moves the messages that
+  // wait, and deletes the queue.
+  struct Retirement {
+    std::string new_name;  // Empty if the link has been deleted.
   };
   ExchangeLink(std::shared_ptr<const ExchangeLinkData> data,
-               std::shared_ptr<UpstreamFeatures> features, Purpose purpose = Purpose::kRun);
+               std::shared_ptr<UpstreamFeatures> features);
+  ExchangeLink(std::shared_ptr<const ExchangeLinkData> data, Retirement retirement);
 
   void Begin(links::LinkRun* run) override;
   links::Transfer* transfer() override { return transfer_.get(); }
@@ -79,7 +82,7 @@ class ExchangeLink final : public links::LinkLogic {
   void SendBinding(const UpstreamBinding& binding);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
   void Retire();
-  void DeleteExchanges(LinkChannels::Next next);
+  void StopRouting(LinkChannels::Next next);
   void BindQueue(LinkChannels::Next next);
   void RestoreBindings();
   void CheckUpstream();
@@ -87,10 +90,11 @@ class ExchangeLink final : public links::LinkLogic {
 
   std::shared_ptr<const ExchangeLinkData> data_;
   const std::shared_ptr<UpstreamFeatures> features_;
-  const Purpose purpose_;
+  const std::optional<Retirement> retirement_;
   links::LinkRun* run_ = nullptr;
   std::optional<LinkChannels> channels_;
   std::optional<links::CommandChannel> declarer_;
+  std::optional<RenameMarks> marks_;
   std::unique_ptr<links::Transfer> transfer_;
 
   Origin origin_;

@@ -10,10 +10,18 @@ namespace {
 constexpr absl::Duration kFormerNameLasts = absl::Hours(24);
 constexpr absl::Time kRetired = absl::UnixEpoch();
 constexpr absl::Duration kStorePause = absl::Seconds(1);
+constexpr size_t kRetiredNamesMax = 4;  // Each costs a link some round trips when it connects.
 
 struct FormerNamesRecord {
   std::string name;
-  FormerNames::Entries entries;
+  FormerNames::Entries entries{};
+  std::vector<std::string> retired{};
+
+  void AddRetired(const std::string& former) {
+    std::erase(retired, former);
+    retired.push_back(former);
+    if (retired.size() > kRetiredNamesMax) retired.erase(retired.begin());
+  }
 };
 
 std::string TextOrEmpty(const boost::json::value* value) {
@@ -29,25 +37,32 @@ FormerNamesRecord ParseFormerNames(const std::string& text) {
   const boost::json::value* const links =
       object == nullptr ? nullptr : object->if_contains("links");
   if (links == nullptr || !links->is_array()) return {};
-  FormerNamesRecord record{.name = TextOrEmpty(object->if_contains("name")), .entries = {}};
+  FormerNamesRecord record{.name = TextOrEmpty(object->if_contains("name"))};
   for (const boost::json::value& each : links->get_array()) {
     const boost::json::array* const row = each.if_array();
     if (row == nullptr || row->size() != 3 || !row->back().is_int64()) continue;
     record.entries[{TextOrEmpty(row->if_contains(0)), TextOrEmpty(row->if_contains(1))}] =
         absl::FromUnixSeconds(row->back().get_int64());
   }
+  if (const auto* const retired = object->if_contains("retired"); retired && retired->is_array()) {
+    for (const boost::json::value& each : retired->get_array())
+      record.AddRetired(TextOrEmpty(&each));
+  }
   return record;
 }
 
-std::string SerializeFormerNames(const std::string& name, const FormerNames::Entries& entries) {
+std::string SerializeFormerNames(const std::string& name, const FormerNamesRecord& record) {
   const auto text = [](const std::string& plain) {
     return boost::json::string(plain.data(), plain.size());
   };
   boost::json::array links;
-  for (const auto& [key, until] : entries)
+  for (const auto& [key, until] : record.entries)
     links.push_back(
         boost::json::array{text(key.first), text(key.second), absl::ToUnixSeconds(until)});
-  return boost::json::serialize(boost::json::object{{"name", text(name)}, {"links", links}});
+  boost::json::array retired;
+  for (const std::string& former : record.retired) retired.push_back(text(former));
+  return boost::json::serialize(
+      boost::json::object{{"name", text(name)}, {"links", links}, {"retired", retired}});
 }
 
 }  // namespace
@@ -76,6 +91,7 @@ FormerNames::Entries FormerNames::Update(const std::string& name, const std::str
     std::erase_if(unstored_, is_stored);
   } else if (std::ranges::none_of(unstored_, was_renamed)) {
     record.entries.clear();
+    record.retired.clear();
   }
   // A retired entry stays until the next rename, so that a slow node does not store it again.
   const auto is_void = [&](const auto& entry) {
@@ -85,13 +101,23 @@ FormerNames::Entries FormerNames::Update(const std::string& name, const std::str
   if (record.name != name) std::erase_if(record.entries, is_over);
   std::erase_if(unstored_, is_void);
   std::erase_if(record.entries, is_void);
-  for (const auto& [key, until] : unstored_) record.entries[key] = until;
+  std::erase(record.retired, name);
+  for (const auto& [key, until] : unstored_) {
+    record.entries[key] = until;
+    if (until == kRetired) record.AddRetired(key.second);
+  }
   if (!unstored_.empty() && now >= stores_at_) {
     stores_at_ = now + kStorePause;
-    store_(SerializeFormerNames(name, record.entries));
+    store_(SerializeFormerNames(name, record));
   }
   std::erase_if(record.entries, is_over);
   return std::move(record.entries);
+}
+
+std::vector<std::string> FormerNames::RetiredNames(const std::string& name,
+                                                   const std::string& stored) {
+  FormerNamesRecord record = ParseFormerNames(stored);
+  return record.name == name ? std::move(record.retired) : std::vector<std::string>();
 }
 
 }  // namespace warren::federation

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 
@@ -14,8 +15,8 @@ namespace warren::federation {
 // name may be a clone, whose source still needs the upstream queues.
 //
 // The value of cluster::kFormerNamesParameter is {"name": CURRENT, "links": [[LINK, FORMER,
-// UNTIL]]}, with seconds since 1970; 0 after the retirement. It is void if the cluster uses another
-// name than CURRENT.
+// UNTIL]], "retired": [FORMER]}. UNTIL is in seconds since 1970; 0 after the retirement. The value
+// is void if the cluster uses another name than CURRENT.
 //
 // Threads: one.
 class FormerNames {
@@ -32,6 +33,9 @@ class FormerNames {
   // Returns the entries for a cluster that now uses `name`, and stores those that are missing.
   // `stored` is the value of the parameter.
   Entries Update(const std::string& name, const std::string& stored, absl::Time now);
+
+  // Returns the last few names before `name` whose queue a link has retired, the oldest first.
+  static std::vector<std::string> RetiredNames(const std::string& name, const std::string& stored);
 
  private:
   const std::function<void(std::string)> store_;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace warren::federation {
 namespace {
 
@@ -49,6 +51,26 @@ TEST_F(FormerNamesTest, ARetiredNameIsForgottenAlsoByASlowNode) {
   EXPECT_EQ(Update(node_, "b"), "");
   EXPECT_EQ(Update(slow, "b"), "");
   EXPECT_EQ(AfterRestart("b"), "");
+}
+
+TEST_F(FormerNamesTest, TheLastRetiredNamesStayKnown) {
+  using Names = std::vector<std::string>;
+  const auto retire = [this](const std::string& from, const std::string& to) {
+    Rename(from, to);
+    EXPECT_FALSE(std::ranges::contains(FormerNames::RetiredNames(to, stored_), from));
+    node_.NoteRetired("link", from, now_);
+    Update(node_, to);
+    now_ += absl::Hours(48);
+    Update(node_, to);
+    return FormerNames::RetiredNames(to, stored_);
+  };
+  EXPECT_EQ(retire("a", "b"), Names{"a"});
+  EXPECT_EQ(retire("b", "a"), Names{"b"});
+  EXPECT_EQ(retire("a", "c"), (Names{"b", "a"}));
+  retire("c", "d");
+  retire("d", "e");
+  EXPECT_EQ(retire("e", "f"), (Names{"a", "c", "d", "e"}));
+  EXPECT_EQ(FormerNames::RetiredNames("clone", stored_), Names{});
 }
 
 TEST_F(FormerNamesTest, ACloneWithAnotherNameHasNoFormerOnes) {

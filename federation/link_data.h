@@ -24,9 +24,19 @@ struct FederationLink : links::LinkData {
   Upstream upstream;
   std::string cluster;          // The name of this cluster, as other clusters see it.
   std::string federation_name;  // In the names of upstream queues; see federation_name.h.
+  std::string cluster_id;       // The same after a rename, a failover or a restore in place.
+};
+
+// The renames of the cluster that the catalog remembers; see former_names.h.
+struct Renames {
+  std::vector<std::string> retired;   // A link of the cluster has retired a queue of each name.
+  std::vector<std::string> retiring;  // This link may still have a queue of each name.
+
+  bool operator==(const Renames&) const = default;
 };
 
 struct ExchangeLinkData final : FederationLink {
+  Renames renames;  // A running link follows its changes.
   std::shared_ptr<const cluster::Exchange> exchange;
   // All bindings of the exchange. A running link follows their changes.
   std::vector<std::shared_ptr<const cluster::Binding>> bindings;

@@ -447,7 +447,7 @@ void MoveLink::Prepare(const amqp::client::DeliveryView& delivery, amqp::client:
   message->properties = delivery.properties;
   // The default exchange would also deliver the message to the queues in its header CC.
   const bool is_direct = delivery.exchange.empty() && delivery.routing_key == upstream().object &&
-                         delivery.properties.find("CC") == std::string_view::npos;
+                         !delivery.properties.contains("CC");
   if (!is_inbound() && !is_direct) message->exchange = return_exchange_;
 
   // These headers describe the delivery to the link, and are no part of the message.

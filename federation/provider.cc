@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <type_traits>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -52,7 +53,8 @@ std::string RevisionOf(const FederationLink& link) {
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
   absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
-    absl::StrAppend(&all, link.federation_name, "\n", exchange->exchange->type, "\n",
+    absl::StrAppend(&all, link.federation_name, "\n", link.cluster_id, "\n",
+                    exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
   } else if (const auto* const queue = dynamic_cast<const QueueLinkData*>(&link)) {
     // A move begins to drain without a restart, which would end its QueueHold.
@@ -94,8 +96,9 @@ bool IsSame(const FederationLink& a, const FederationLink& b) {
     return one.queue->members == other.queue->members && one.bindings == other.bindings &&
            a.upstream.drains == b.upstream.drains && one.queue->config == other.queue->config;
   }
-  return static_cast<const ExchangeLinkData&>(a).bindings ==
-         static_cast<const ExchangeLinkData&>(b).bindings;
+  const auto& one = static_cast<const ExchangeLinkData&>(a);
+  const auto& other = static_cast<const ExchangeLinkData&>(b);
+  return one.bindings == other.bindings && one.renames == other.renames;
 }
 
 std::unique_ptr<links::LinkLogic> MakeLogic(const std::shared_ptr<const links::LinkData>& data,
@@ -123,12 +126,19 @@ std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
   return sources;
 }
 
+std::string StoredFormerNames(const broker::Topology& topology) {
+  const auto* const stored = topology.FindGlobalParameter(cluster::kFormerNamesParameter);
+  return stored == nullptr ? "" : stored->value_json;
+}
+
 // `earlier` is the retirement of the queue before this one, or null.
 std::shared_ptr<const links::LinkSpec> RetirementOf(
-    const links::LinkSpec& link, std::shared_ptr<const links::LinkSpec> earlier) {
-  links::LinkSpec retirement = *links::CleanupOf(link, [](const auto& data) {
-    return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
-                                          nullptr, ExchangeLink::Purpose::kRetire);
+    const links::LinkSpec& link, std::shared_ptr<const links::LinkSpec> earlier,
+    const std::shared_ptr<const CurrentLinks>& current) {
+  links::LinkSpec retirement = *links::CleanupOf(link, [current](const auto& data) {
+    const auto former = std::static_pointer_cast<const ExchangeLinkData>(data);
+    return std::make_unique<ExchangeLink>(
+        former, ExchangeLink::Retirement{.new_name = current->PresentNameOf(*former)});
   });
   retirement.retirement = std::move(earlier);
   return std::make_shared<const links::LinkSpec>(std::move(retirement));
@@ -145,9 +155,9 @@ void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& forme
     auto data = std::make_shared<ExchangeLinkData>(link);
     former.source_objects = data->federation_name = each->first.second;
     former.data = std::move(data);
-    spec->retirement = RetirementOf(former, spec->retirement);
+    spec->retirement = RetirementOf(former, spec->retirement, current);
   }
-  spec->retirement = RetirementOf(*spec, spec->retirement);
+  spec->retirement = RetirementOf(*spec, spec->retirement, current);
   spec->removal = links::CleanupOf(*spec, [current](const auto& data) {
     return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data),
                                              current);
@@ -162,6 +172,9 @@ struct FederationProvider::Listing {
   const broker::VhostView* vhost = nullptr;
   std::string cluster;
   std::string federation_name;
+  std::string cluster_id;
+  FormerNames::Entries former_names;
+  std::vector<std::string> retired_names;
   std::vector<std::shared_ptr<const FederationLink>> links;
   std::set<std::string> unreadable;  // Vhosts with definitions that this version cannot read.
 
@@ -175,7 +188,18 @@ struct FederationProvider::Listing {
     LimitToOwners(*topology, &link.upstream);
     link.cluster = cluster;
     link.federation_name = federation_name;
+    link.cluster_id = cluster_id;
+    if constexpr (std::is_same_v<Data, ExchangeLinkData>) link.renames = RenamesOf(link);
     links.push_back(std::make_shared<const Data>(std::move(link)));
+  }
+
+  Renames RenamesOf(const FederationLink& link) const {
+    const std::string id = ShortId(IdOf(link));
+    Renames renames{.retired = retired_names, .retiring = {}};
+    for (auto each = former_names.lower_bound({id, ""});
+         each != former_names.end() && each->first.first == id; ++each)
+      renames.retiring.push_back(each->first.second);
+    return renames;
   }
 };
 
@@ -312,8 +336,7 @@ FormerNames::Entries FederationProvider::FindFormerNames(const broker::Topology&
     if (before.owns_queue && before.data->federation_name != name)
       platform_.former_names->NoteRename(ShortId(id), before.data->federation_name, now);
   }
-  const auto* const stored = topology.FindGlobalParameter(cluster::kFormerNamesParameter);
-  return platform_.former_names->Update(name, stored == nullptr ? "" : stored->value_json, now);
+  return platform_.former_names->Update(name, StoredFormerNames(topology), now);
 }
 
 std::vector<links::LinkSpec> FederationProvider::List(
@@ -323,14 +346,17 @@ std::vector<links::LinkSpec> FederationProvider::List(
   listing.topology = topology.get();
   listing.cluster = platform_.cluster_name(*topology);
   listing.federation_name = broker::FederationName(*topology, listing.cluster);
+  listing.cluster_id = broker::ClusterIdOfLinks(*topology);
+  listing.former_names = FindFormerNames(*topology, listing.federation_name);
+  listing.retired_names =
+      FormerNames::RetiredNames(listing.federation_name, StoredFormerNames(*topology));
   topology->ForEachVhost([&](const broker::VhostView& vhost) { ListVhost(vhost, &listing); });
-  const FormerNames::Entries former_names = FindFormerNames(*topology, listing.federation_name);
   std::map<links::LinkId, Known> known;
   std::vector<links::LinkSpec> specs;
   for (auto& link : listing.links) {
     // A set can contain the same upstream twice.
     if (known.contains(IdOf(*link))) continue;
-    specs.push_back(MakeSpec(link, former_names, &known));
+    specs.push_back(MakeSpec(link, listing.former_names, &known));
   }
   for (const auto& [id, before] : known_) {
     if (known.contains(id) || !listing.unreadable.contains(id.vhost)) continue;

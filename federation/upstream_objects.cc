@@ -69,6 +69,17 @@ CurrentLinks::Links CurrentLinks::NamesakesOf(const FederationLink& link) const 
   return found;
 }
 
+std::string CurrentLinks::PresentNameOf(const FederationLink& link) const {
+  const auto names = [](const FederationLink& of) {
+    return std::tie(of.kind, of.vhost, of.object, of.upstream.object);
+  };
+  const absl::MutexLock lock(&mutex_);
+  for (const auto& each : links_) {
+    if (names(*each) == names(link)) return each->federation_name;
+  }
+  return "";
+}
+
 void UpstreamRemoval::Begin(links::LinkRun* run) {
   run_ = run;
   queue_ = UpstreamQueueName(OriginOf(*run, *link_), *link_);

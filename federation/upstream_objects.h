@@ -29,6 +29,8 @@ class CurrentLinks {
   void Set(Links links);
   // Returns the links that differ from `link` only in their upstreams.
   Links NamesakesOf(const FederationLink& link) const;
+  // Returns the federation name that `link` has now; empty if it is no longer defined.
+  std::string PresentNameOf(const FederationLink& link) const;
 
  private:
   mutable absl::Mutex mutex_;

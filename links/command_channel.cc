@@ -98,4 +98,12 @@ void CommandChannel::DeleteQueue(std::string name, Done done) {
        std::move(done));
 }
 
+void CommandChannel::DeleteUnusedExchange(std::string name, Done done) {
+  Call(
+      [name = std::move(name)](client::Channel& on, Done then) {
+        on.DeleteExchange(name, {.if_unused = true}, std::move(then));
+      },
+      std::move(done));
+}
+
 }  // namespace warren::links

@@ -40,6 +40,8 @@ class CommandChannel {
   void Bind(amqp::client::BindingSpec binding, Done done);
   void Unbind(amqp::client::BindingSpec binding, Done done);
   void DeleteQueue(std::string name, Done done);
+  // Fails with FAILED_PRECONDITION if the exchange is the source of a binding.
+  void DeleteUnusedExchange(std::string name, Done done);
 
  private:
   using Send = absl::AnyInvocable<void(amqp::client::Channel&, Done)>;

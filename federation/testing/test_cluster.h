@@ -42,7 +42,8 @@ class MemoryDemand final : public QueueDemand {
 //   TestCluster::Run({&east, &west});
 class TestCluster {
  public:
-  explicit TestCluster(const std::string& name) : server(name), name_(name) {
+  explicit TestCluster(const std::string& name)
+      : server(name), cluster_name(name), cluster_id(name) {
     server.config.server_properties.Set("cluster_name", name);
     amqp::Table capabilities = *server.config.server_properties.Find("capabilities")->AsTable();
     capabilities.Set("consumer_priorities", true);
@@ -84,6 +85,7 @@ class TestCluster {
     Fill(data.get(), Kind::kExchange, exchange, std::move(upstream));
     data->exchange = *server.directory.catalog().state().FindExchange("/", exchange);
     data->bindings = BindingsFrom(exchange);
+    data->renames = renames;
     if (features == nullptr) features = std::make_shared<UpstreamFeatures>();
     return Start(from, data, std::make_unique<ExchangeLink>(data, std::move(features)));
   }
@@ -104,11 +106,12 @@ class TestCluster {
     return Start(from, nullptr, std::make_unique<UpstreamRemoval>(std::move(data)));
   }
 
-  Link& RetireExchangeLink(TestCluster* from, const std::string& exchange) {
+  Link& RetireExchangeLink(TestCluster* from, const std::string& exchange,
+                           const std::string& new_name = "") {
     auto data = std::make_shared<ExchangeLinkData>();
     Fill(data.get(), Kind::kExchange, exchange, {});
     return Start(from, nullptr,
-                 std::make_unique<ExchangeLink>(data, nullptr, ExchangeLink::Purpose::kRetire));
+                 std::make_unique<ExchangeLink>(data, ExchangeLink::Retirement{new_name}));
   }
 
   // Passes changed bindings to the links, and moves messages until nothing is left to do.
@@ -128,13 +131,17 @@ class TestCluster {
   std::unique_ptr<broker::testing::TestClient> client;
   std::vector<Link> incoming;  // Links that bring messages to this cluster.
   absl::Duration latency;      // Of the links that are started after it was set.
+  std::string cluster_name;    // The same.
+  std::string cluster_id;      // The same.
+  Renames renames;
 
  private:
   void Fill(FederationLink* data, Kind kind, const std::string& object, Upstream upstream) const {
     data->kind = kind;
     data->vhost = "/";
     data->object = object;
-    data->cluster = data->federation_name = name_;
+    data->cluster = data->federation_name = cluster_name;
+    data->cluster_id = cluster_id;
     data->upstream = std::move(upstream);
     if (data->upstream.object.empty()) data->upstream.object = object;
     if (data->upstream.consumer_tag.empty()) data->upstream.consumer_tag = "federation-link-up";
@@ -152,7 +159,8 @@ class TestCluster {
       if (link.data != nullptr && !link.run->IsOver()) {
         auto data = std::make_shared<ExchangeLinkData>(*link.data);
         data->bindings = BindingsFrom(data->object);
-        if (data->bindings != link.data->bindings) {
+        data->renames = renames;
+        if (data->bindings != link.data->bindings || renames != link.data->renames) {
           link.data = data;
           link.run->logic().OnData(std::move(data));
         }
@@ -160,8 +168,6 @@ class TestCluster {
       link.run->Run();
     }
   }
-
-  const std::string name_;
 };
 
 }  // namespace warren::federation::testing

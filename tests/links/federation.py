@@ -1,5 +1,6 @@
 """Federation between real servers."""
 
+import contextlib
 import json
 import shutil
 import time
@@ -34,6 +35,45 @@ class FederationTest(LinkTest):
         def are_running():
             return [link["status"] for link in cluster.links(obj)] == ["running"] * count
         await_that(are_running, lambda: f"{count} links are running: {cluster.links()}")
+
+    def undo_a_rename(self, upstream, upstream_client):
+        """Renames a node, and restores its directory. Its link must have an error until it has the later name."""
+        node = self.start("west")
+        self.exchange(node.client(), "undone")
+        self.queue(node.client(), exchange="undone", queue_type="quorum")
+        node.set_upstream("up", upstream.uri)
+        node.federate("^undone$", "exchanges")
+
+        def has_queue(name):
+            with contextlib.closing(upstream.client()) as client:
+                answer = client.ask("queue.declare", {"queue": f"federation: undone -> {name}", "passive": True})
+                return answer.name == "queue.declare-ok"
+
+        self.await_links(node, 1)
+        node.stop()
+        saved = shutil.copytree(node.data, f"{node.data}.saved", ignore=shutil.ignore_patterns("*.sock"))
+        node.start()
+        node.ctl("set_cluster_name", "renamed")
+        await_that(lambda: not has_queue("west"), "the old queue is deleted")
+        self.await_links(node, 1)
+        node.ctl("clear_policy", "federate")
+        await_that(lambda: not has_queue("renamed"), "the link is deleted")
+        node.federate("^undone$", "exchanges")
+        self.await_links(node, 1)
+        node.stop()
+        upstream_client.publish("undone", "k", b"waits")
+        shutil.rmtree(node.data)
+        shutil.move(saved, node.data)
+        node.start()
+        await_that(lambda: [link["status"] for link in node.links()] == ["error"], node.links)
+        self.assertIn("a second upstream queue", node.ctl("federation_status"))
+        node.ctl("set_cluster_name", "wrong")
+        await_that(lambda: not has_queue("west"), "the old queue is deleted again")
+        await_that(lambda: [link["status"] for link in node.links()] == ["error"], node.links)
+        node.ctl("set_global_parameter", "internal_federation_name", '"renamed"')
+        self.assertEqual(self.get(node.client()).body, b"waits")
+        await_that(lambda: not has_queue("wrong"), "the queue of the wrong name is deleted")
+        self.await_links(node, 1)
 
 
 class PairTest(FederationTest):
@@ -320,32 +360,9 @@ class NodesTest(FederationTest):
         await_that(lambda: upstream.rows("list_queues", "name") == [{"name": "federation: x -> renamed"}],
                    "the old queue is deleted")
 
-    def test_repeating_a_rename_that_a_restored_directory_has_lost_brings_its_messages(self):
-        node, upstream = self.start("west"), self.start("east")
-        self.exchange(node.client())
-        self.queue(node.client(), exchange="x", queue_type="quorum")
-        node.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
-        node.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
-
-        def await_upstream_queues(*names):
-            await_that(lambda: sorted(row["name"] for row in upstream.rows("list_queues", "name"))
-                       == [f"federation: x -> {name}" for name in names], f"the upstream has the queues of {names}")
-
-        await_upstream_queues("west")
-        node.stop()
-        saved = shutil.copytree(node.data, f"{node.data}.saved", ignore=shutil.ignore_patterns("*.sock"))
-        node.start()
-        node.ctl("set_cluster_name", "renamed")
-        await_upstream_queues("renamed")
-        node.stop()
-        upstream.default_client.publish("x", "k", b"waits")
-        shutil.rmtree(node.data)
-        shutil.move(saved, node.data)
-        node.start()
-        await_upstream_queues("renamed", "west")
-        node.ctl("set_cluster_name", "renamed")
-        self.assertEqual(self.get(node.client()).body, b"waits")
-        await_upstream_queues("renamed")
+    def test_a_rename_that_a_restored_directory_has_lost_is_reported(self):
+        upstream = self.start("east")
+        self.undo_a_rename(upstream, upstream.default_client)
 
 
 class RabbitMqTest(FederationTest):
@@ -376,6 +393,9 @@ class RabbitMqTest(FederationTest):
         self.await_links(self.warren, 1, "from-rabbit-x")
         self.rabbit_client.publish("from-rabbit-x", "k", b"from rabbit")
         self.assertEqual(self.get(self.warren.default_client, "copies").body, b"from rabbit")
+
+    def test_a_rename_that_a_restored_directory_has_lost_is_reported(self):
+        self.undo_a_rename(self.rabbit, self.rabbit_client)
 
     def test_exchange_to_rabbitmq(self):
         self.exchange(self.warren.default_client, "to-rabbit-x")

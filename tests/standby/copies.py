@@ -305,6 +305,35 @@ class CopyTest(unittest.TestCase):
             await_that(lambda count=count: lengths(sites.active) == {"news": count}, lambda: far.rows("list_queues"))
             self.assertEqual(len(far.rows("list_queues")), 1)
 
+    def test_an_exchange_link_reports_a_rename_that_a_failover_has_undone(self):
+        sites, far = self.enterContext(Sites()), self.enterContext(Node("far"))
+        east, west = sites.east.node, sites.west.node
+        declare(sites.east, "news", QUORUM)
+        with contextlib.closing(east.client()) as client:
+            ask(client, "queue.bind", {"queue": "news", "exchange": "amq.fanout"})
+        east.ctl("set_parameter", "federation-upstream", "far", json.dumps({"uri": far.uri}))
+        east.ctl("set_policy", "far", "^amq.fanout$", '{"federation-upstream": "far"}')
+
+        def await_link(node, status):
+            await_that(lambda: node.rows("federation_status", "status") == [{"status": status}],
+                       lambda: node.rows("federation_status"))
+
+        await_link(east, "running")
+        sites.await_copy()
+        west.stop()
+        east.ctl("set_cluster_name", "renamed")
+        await_that(lambda: far.rows("list_queues", "name") == [{"name": "federation: amq.fanout -> renamed"}],
+                   "the old queue is deleted")
+        sites.east.kill()
+        with contextlib.closing(far.client()) as client:
+            client.publish("amq.fanout", "", b"waits")
+        west.start()
+        sites.failover()
+        await_link(west, "error")
+        west.ctl("set_global_parameter", "internal_federation_name", '"renamed"')
+        await_that(lambda: lengths(sites.west) == {"news": 1}, lambda: far.rows("list_queues"))
+        await_link(west, "running")
+
 
 class AfterFailoverTest(unittest.TestCase):
     """Each test has its own queue in one pair of sites."""

@@ -133,13 +133,20 @@ def global_parameters(operator):
                       lambda name: ("clear_global_parameter", name))
     operator.run("set_cluster_name", "shop")
 
-    def a_lost_rename_can_be_repeated(trying):
-        """After a restore, federated messages wait in the upstream queue of this name until the site has it again."""
-        if trying.history.has_lost_definitions:
-            trying.insist("set_cluster_name", "shop")
+    def a_lost_rename_is_reported(trying):
+        """Sets the name again only if the link asks for that. If it wrongly does not, the round loses messages."""
+        links = None
+        for _ in range(60):
+            links = trying.ask("federation_status", "status", "error")
+            if links and links[0]["status"] == "running":
+                return None
+            if "a second upstream queue" in str(links):
+                trying.insist("set_global_parameter", "internal_federation_name", '"shop"')
+            trying.sleep(2)
+        return f"after a rename, the federation link does not run: {links}"
 
     if operator.may_have_acted:
-        operator.try_later(a_lost_rename_can_be_repeated)
+        operator.try_later(a_lost_rename_is_reported)
 
 
 @action("command", "mark_intended", "unmark_intended")

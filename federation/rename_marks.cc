@@ -1,0 +1,142 @@
+#include "federation/rename_marks.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+
+#include "broker/routing/stable_hash.h"
+#include "federation/upstream_objects.h"
+
+namespace warren::federation {
+namespace {
+
+using MarkReply = absl::StatusOr<amqp::client::Reply>;
+
+// Each check that finds a second queue causes an error in the upstream's log.
+constexpr absl::Duration kMarkPauseMin = absl::Seconds(1);
+constexpr absl::Duration kMarkPauseMax = absl::Minutes(1);
+
+}  // namespace
+
+std::string RenameMarks::QueueOf(const std::string& cluster_name) const {
+  FederationLink renamed = link_;
+  renamed.federation_name = cluster_name;
+  return UpstreamQueueName(origin_, renamed);
+}
+
+std::string RenameMarks::MarkOf(const std::string& cluster_name) const {
+  return absl::StrFormat(
+      "federation: renamed %016x",
+      broker::StableHash(absl::StrCat(link_.cluster_id, "\n", QueueOf(cluster_name))));
+}
+
+void RenameMarks::MarkAsReplaced(const std::string& new_name, Next next) {
+  Bind(MarkOf(link_.federation_name), QueueOf(new_name), std::move(next));
+}
+
+void RenameMarks::Bind(const std::string& mark, const std::string& queue, Next next) {
+  auto finish = [this, mark, next = std::move(next)](const MarkReply& reply) mutable {
+    if (reply.ok()) return next();
+    run_->log().Warning("link.rename_not_marked", {{"why", reply.status().ToString()}});
+    commands_.DeleteUnusedExchange(mark,
+                                   [next = std::move(next)](const MarkReply&) mutable { next(); });
+  };
+  amqp::client::ExchangeSpec spec(mark, "fanout");
+  spec.internal = true;
+  spec.auto_delete = true;
+  spec.arguments = {{"x-internal-purpose", "federation"}};
+  commands_.DeclareExchange(std::move(spec), [this, mark, queue, finish = std::move(finish)](
+                                                 const MarkReply& reply) mutable {
+    if (!reply.ok()) return finish(reply);
+    commands_.Bind(amqp::client::BindingSpec(mark, queue, ""), std::move(finish));
+  });
+}
+
+void RenameMarks::Check(const Renames& renames, Next next) {
+  renames_ = renames;
+  if (link_.upstream.keeps_resources) return next();  // Its old queues stay on purpose.
+  std::vector<std::string> names = renames.retired;
+  for (const std::string& name : renames.retiring) {
+    if (!std::ranges::contains(names, name)) names.push_back(name);
+  }
+  names.push_back(link_.federation_name);
+  CheckNames(std::move(names), "", std::move(next));
+}
+
+void RenameMarks::CheckNames(std::vector<std::string> names, std::string found, Next next) {
+  if (names.empty()) {
+    Report(std::move(found));
+    return next();
+  }
+  const std::string name = std::move(names.back());
+  names.pop_back();
+  CheckName(name, [this, name, names = std::move(names), found = std::move(found),
+                   next = std::move(next)](bool has_second) mutable {
+    CheckNames(std::move(names), has_second ? MarkOf(name) : std::move(found), std::move(next));
+  });
+}
+
+// Only a retirement creates the first mark of a name, because another cluster may still have it.
+void RenameMarks::CheckName(const std::string& name, LinkChannels::Found found) {
+  const std::string mark = MarkOf(name);
+  commands_.FindExchange(
+      mark, [this, name, mark, found = std::move(found)](const MarkReply& reply) mutable {
+        const bool binds = name != link_.federation_name &&
+                           (reply.ok() || std::ranges::contains(renames_->retired, name));
+        auto finish = [this, mark, binds, found = std::move(found)](bool has_second) mutable {
+          if (!binds) return found(has_second);
+          Bind(mark, QueueOf(link_.federation_name),
+               [has_second, found = std::move(found)]() mutable { found(has_second); });
+        };
+        if (!reply.ok()) return finish(false);
+        std::vector<std::string> known = renames_->retiring;
+        known.push_back(link_.federation_name);
+        FindSecondQueue(mark, std::move(known), std::move(finish));
+      });
+}
+
+// A user who may not use the mark gets ACCESS_REFUSED, and could not have bound a queue either.
+void RenameMarks::FindSecondQueue(const std::string& mark, std::vector<std::string> names,
+                                  LinkChannels::Found found) {
+  if (names.empty()) {
+    return commands_.DeleteUnusedExchange(
+        mark, [found = std::move(found)](const MarkReply& deleted) mutable {
+          found(absl::IsFailedPrecondition(deleted.status()));
+        });
+  }
+  const amqp::client::BindingSpec binding(mark, QueueOf(names.back()), "");
+  names.pop_back();
+  commands_.Unbind(binding, [this, mark, names = std::move(names),
+                             found = std::move(found)](const MarkReply& reply) mutable {
+    if (!reply.ok() && !absl::IsNotFound(reply.status())) return found(false);
+    FindSecondQueue(mark, std::move(names), std::move(found));
+  });
+}
+
+void RenameMarks::Report(std::string mark) {
+  if (reported_.empty() && !mark.empty())
+    run_->log().Warning("link.second_queue", {{"exchange", mark}});
+  pause_ = reported_.empty() ? kMarkPauseMin : std::min(2 * pause_, kMarkPauseMax);
+  check_at_ = run_->Now() + pause_;
+  reported_ = std::move(mark);
+}
+
+void RenameMarks::Refresh(const Renames& renames) {
+  if (!renames_ || commands_.is_busy()) return;
+  if (renames != renames_ || (!reported_.empty() && run_->Now() >= check_at_))
+    Check(renames, [] {});
+}
+
+std::string RenameMarks::Problem() const {
+  if (reported_.empty()) return "";
+  return absl::StrCat(
+      "a second upstream queue collects messages under another name of this cluster: has a restore "
+      "or a failover undone a rename? The upstream exchange '",
+      reported_,
+      "' is bound to that queue. If the queue has no consumer, set the global parameter "
+      "internal_federation_name to that other name. Otherwise a clone uses it; see "
+      "docs/federation.md");
+}
+
+}  // namespace warren::federation
