@@ -323,7 +323,8 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
     spec.source_objects = exchange->federation_name;
     if (!may_be_foreign) AddCleanups(*exchange, former_names, current_, &spec);
   }
-  now.owns_queue = spec.retirement != nullptr && !is_inherited;
+  // A standby's inherited name changes without a retirement, for example when it is split off.
+  now.owns_queue = spec.retirement != nullptr && (!is_inherited || listed_->site().ServesClients());
   known->emplace(spec.id, std::move(now));
   return spec;
 }
@@ -332,8 +333,10 @@ FormerNames::Entries FederationProvider::FindFormerNames(const broker::Topology&
                                                          const std::string& name) const {
   if (platform_.former_names == nullptr) return {};
   const absl::Time now = base::SystemClock().WallNow();
+  const std::string cluster_id = broker::ClusterIdOfLinks(topology);  // A split changes it.
   for (const auto& [id, before] : known_) {
-    if (before.owns_queue && before.data->federation_name != name)
+    if (before.owns_queue && before.data->federation_name != name &&
+        before.data->cluster_id == cluster_id)
       platform_.former_names->NoteRename(ShortId(id), before.data->federation_name, now);
   }
   return platform_.former_names->Update(name, StoredFormerNames(topology), now);

@@ -360,6 +360,23 @@ class NodesTest(FederationTest):
         await_that(lambda: upstream.rows("list_queues", "name") == [{"name": "federation: x -> renamed"}],
                    "the old queue is deleted")
 
+    def test_a_change_of_an_inherited_name_is_remembered_through_a_restart(self):
+        node, upstream = self.start("west"), self.start("east")
+        self.exchange(node.client())
+        self.queue(node.client(), exchange="x", queue_type="quorum")
+        node.ctl("set_global_parameter", "internal_federation_name", '"inherited"')
+        node.set_upstream("up", upstream.uri)
+        node.federate("^x$", "exchanges")
+        self.await_links(node, 1)
+        upstream.stop()
+        node.ctl("clear_global_parameter", "internal_federation_name")
+        await_that(lambda: "former_names" in node.ctl("list_global_parameters"), "the node has recorded the change")
+        node.stop()
+        upstream.start()
+        upstream.client().publish("x", "k", b"waits")
+        node.start()
+        self.assertEqual(self.get(node.client()).body, b"waits")
+
     def test_a_rename_that_a_restored_directory_has_lost_is_reported(self):
         upstream = self.start("east")
         self.undo_a_rename(upstream, upstream.default_client)
