@@ -92,10 +92,10 @@ class _StreamPublisher(streams.Publisher):
         super().__init__(site, number, flow.queue, _RATE, name=flow.queue)
 
     async def connect(self, server):
-        return await _connect_to_streams(server)
+        return await connect_to_streams(server)
 
 
-async def _connect_to_streams(server):
+async def connect_to_streams(server):
     return await stream_protocol.Connection.connect((server.address[0], stream_protocol.PORT), server.user,
                                                     server.password, vhost=VHOST)
 
@@ -129,21 +129,29 @@ class _StompConnection:
         self._writer.transport.abort()
 
 
+async def connect_with_stomp(server):
+    try:
+        connection = _StompConnection(*await asyncio.wait_for(asyncio.open_connection(server.address[0], _STOMP_PORT), 5))
+    except (OSError, TimeoutError) as trouble:
+        raise amqp.Lost(repr(trouble)) from None
+    try:
+        await connection.exchange(f"CONNECT\naccept-version:1.2\nhost:{VHOST}\nlogin:{server.user}\n"
+                                  f"passcode:{server.password}", b"", b"CONNECTED")
+    except BaseException:
+        connection.close()
+        raise
+    return connection
+
+
 class _StompPublisher(clients.Worker):
     def __init__(self, nodes, number, ledger, flow):
         super().__init__(nodes, number)
-        self._ledger, self._queue, self._server = ledger, flow.queue, None
+        self._ledger, self._queue = ledger, flow.queue
 
     async def connect(self, server):
-        self._server = server
-        try:
-            return _StompConnection(*await asyncio.wait_for(asyncio.open_connection(server.address[0], _STOMP_PORT), 5))
-        except (OSError, TimeoutError) as trouble:
-            raise amqp.Lost(repr(trouble)) from None
+        return await connect_with_stomp(server)
 
     async def work(self, channel):
-        await channel.exchange(f"CONNECT\naccept-version:1.2\nhost:{VHOST}\nlogin:{self._server.user}\n"
-                               f"passcode:{self._server.password}", b"", b"CONNECTED")
         stream = self._ledger.open_stream(self._queue, self._queue)
         while not self.stops:
             await self.await_resume()
@@ -296,7 +304,7 @@ class Applications:
         number) of its messages."""
         ledger, chunks, messages = self._ledger, asyncio.Queue(), set()
         with contextlib.suppress(amqp.Lost, TimeoutError), contextlib.closing(
-                await _connect_to_streams(random.choice(self._installation.active.nodes).server)) as connection:
+                await connect_to_streams(random.choice(self._installation.active.nodes).server)) as connection:
             connection.on_chunk = lambda _, bodies: chunks.put_nowait(bodies or [b"a damaged chunk"])
             await connection.subscribe("events", 0)
             connection.store_offset("events", "reader", 1)

@@ -16,6 +16,7 @@ import time
 
 from chaos.hosts import amqp
 from chaos.hosts.everything import commands, disturbances, flows, judge, plan, promises  # noqa: F401; the first two add actions.
+from chaos.hosts.everything import revocations
 from chaos.hosts.everything.applications import Applications
 from chaos.hosts.everything.history import History, clock
 from chaos.hosts.everything.installation import VHOST, Installation, Settings, ask
@@ -126,6 +127,7 @@ class _Run:
         else:
             judge.judge_messages(history, discarded, None if self.installation.is_old else await self._ask("balance"))
             judge.judge_definitions(history, await self._ask("export_definitions", "-"))
+            await revocations.judge(history, self.installation.active.nodes)
         self.installation.is_old = False
         history.problems["crashed"] = [node.name for node in self.installation.nodes if node.crashed()]
         print(f"everything: round {steps[0].round} took {time.monotonic() - began:.0f} s; {self._pairs.percent} % of all "

@@ -47,6 +47,7 @@ class History(TimedLedger):
         self.excused = collections.Counter()  # Exception -> messages.
         self.claims = collections.Counter()  # Name of a status -> how often it has said that all is well.
         self.in_stream = set()  # (stream of the ledger, number) of the messages that the stream has had.
+        self.revoked = []  # (user, command) of the revocations that must last.
         self._published_at = collections.defaultdict(list)
         self.begin_round()
 
