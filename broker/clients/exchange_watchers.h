@@ -2,6 +2,7 @@
 // publishers that depend on one queue.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <span>
 #include <string>

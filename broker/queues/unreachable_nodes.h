@@ -1,6 +1,8 @@
 // UnreachableNodes: which nodes are unreachable, and since when.
 #pragma once
 
+#include <cstdint>
+
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
 

@@ -1,6 +1,7 @@
 // VhostDefaults: the configured content of new virtual hosts.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>

@@ -1,6 +1,7 @@
 // The state and the counters of queues and exchanges.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>

@@ -1,6 +1,8 @@
 // How a node answers the question RECENT from its samples. It judges nothing: the rules do.
 #pragma once
 
+#include <cstdint>
+
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"

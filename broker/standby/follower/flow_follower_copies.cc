@@ -1,6 +1,7 @@
 // FlowFollower: opens the copies, and decides which of them take part in the connection.
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>

@@ -1,5 +1,6 @@
 // SiteHost: how far the standby has single queues.
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <variant>

@@ -1,6 +1,7 @@
 // DeadFilterFactory: removes dead entries when RocksDB rewrites files.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 
 #include "absl/container/flat_hash_set.h"

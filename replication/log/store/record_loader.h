@@ -1,6 +1,7 @@
 // Loads the records of all groups from the store.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
