@@ -53,7 +53,7 @@ class PlanTest(unittest.TestCase):
         self.assertEqual(max(sum(ACTIONS[step.action].kind == "loss" for step in steps) for steps in rounds), 1)
 
     def test_losses_and_long_faults_take_turns(self):
-        steps = [step for each in _rounds(1, 20)[0] for step in each]
+        steps = [step for each in _rounds(1, 40)[0] for step in each]  # Enough for seven of each.
         for rare in ([step.action for step in steps if ACTIONS[step.action].kind == "loss"],
                      [step.action for step in steps if step.manner == "long"]):
             self.assertEqual(len(set(rare[:7])), 7)
