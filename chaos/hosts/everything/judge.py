@@ -12,7 +12,8 @@ from chaos.hosts.everything.installation import ask
 STATUS_SECONDS, CHECK_SECONDS = 60, 30  # A status and a health check may be this old.
 # The applications and the operator cause these on purpose, and none of them says that publishers have to wait.
 _USUAL_FINDINGS = ("no_consumer", "aging_messages", "growing_queue", "discarded_messages", "connection_churn", "queue_churn",
-                   "unroutable_messages", "lost_messages", "unsafe_configuration", "mirrored_queues", "repeated_elections")
+                   "unroutable_messages", "lost_messages", "unsafe_configuration", "mirrored_queues", "repeated_elections",
+                   "alarm_forecast")
 _HEALTH_CHECKS = ("alarms", "is-in-service", "ready-to-serve-clients", "virtual-hosts", "threads", "standby",
                   "quorum-queues-without-elected-leaders/all-vhosts", "node-is-quorum-critical")
 
