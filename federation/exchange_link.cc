@@ -335,8 +335,7 @@ std::string ExchangeLink::Problem() const {
     return absl::StrCat("another consumer takes messages from the upstream queue '", queue_,
                         "': does another cluster have the same name?");
   }
-  // A second queue can last for long, and must not hide why new messages do not arrive.
-  return transfer_ != nullptr && transfer_->Problem().empty() ? marks_->Problem() : "";
+  return marks_ ? marks_->Problem() : "";
 }
 
 boost::json::object ExchangeLink::Describe() const {

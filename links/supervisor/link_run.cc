@@ -368,7 +368,12 @@ void ConnectedRun::CheckEnd(End end) {
 }
 
 std::string ConnectedRun::WhyStalled() const {
-  if (std::string problem = logic_->Problem(); !problem.empty()) return problem;
+  const std::string problem = logic_->Problem();
+  const std::string fault = FaultOfTransfer();
+  return absl::StrCat(problem, problem.empty() || fault.empty() ? "" : "; ", fault);
+}
+
+std::string ConnectedRun::FaultOfTransfer() const {
   for (const End end : {End::kSource, End::kDestination}) {
     if (At(end).missed_checks < kMissedChecksMax) continue;
     return std::string(About(end, absl::UnavailableError("has stopped answering")).message());

@@ -127,7 +127,8 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   void UpdateReading();
   void Check();
   void CheckEnd(End end);
-  std::string WhyStalled() const;  // Empty: the checks have found no fault.
+  std::string WhyStalled() const;       // The logic's problem and FaultOfTransfer().
+  std::string FaultOfTransfer() const;  // Empty: the checks have found no fault.
 
   const LinkPlatform& platform_;
   LinkSpec spec_;

@@ -190,6 +190,28 @@ class PairTest(FederationTest):
             self.east.group.thaw()
         self.await_links(self.west, 1)
 
+    def test_a_second_queue_does_not_hide_a_silent_upstream(self):
+        self.exchange(self.west.default_client)
+        self.west.federate("^x$", "exchanges")
+        self.await_links(self.west, 1)
+        self.west.ctl("set_cluster_name", "renamed")
+
+        def marks():
+            return [row["name"] for row in self.east.rows("list_exchanges", "name") if row["name"].startswith("federation: renamed")]
+
+        await_that(lambda: [row["name"] for row in self.east.rows("list_queues", "name")] == ["federation: x -> renamed"]
+                   and marks(), "the rename is complete")
+        self.west.ctl("pause_upstream", "up")
+        await_that(lambda: not self.east.rows("list_consumers"), "the link is paused")
+        self.queue(self.east.default_client, "second")
+        self.east.default_client.ask("queue.bind", {"queue": "second", "exchange": marks()[0]})
+        self.west.ctl("resume_upstream", "up")
+        await_that(lambda: "a second upstream queue" in self.west.links()[0]["error"], self.west.links)
+        self.east.group.freeze()
+        self.addCleanup(self.east.group.thaw)
+        await_that(lambda: "stopped answering" in self.west.links()[0]["error"], self.west.links)
+        self.assertIn("a second upstream queue", self.west.links()[0]["error"])
+
     def test_queue(self):
         self.queue(self.east.default_client)
         self.queue(self.west.default_client)
