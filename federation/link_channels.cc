@@ -72,8 +72,9 @@ void LinkChannels::Probe(std::string what, Declare declare, Found found) {
         if (!is_missing) return Fail(what, reply.status());
         return found(false);
       }
-      channel->Close(nullptr);
-      found(true);
+      // Waits for the answer, so that the next probe needs no further channel.
+      channel->Close(
+          OrFail(std::move(what), [found = std::move(found)]() mutable { found(true); }));
     });
   });
 }

@@ -212,6 +212,20 @@ class PairTest(FederationTest):
         await_that(lambda: "stopped answering" in self.west.links()[0]["error"], self.west.links)
         self.assertIn("a second upstream queue", self.west.links()[0]["error"])
 
+    def test_a_link_connects_again_with_few_channels(self):
+        self.exchange(self.west.default_client)
+        self.queue(self.west.default_client, exchange="x")
+        self.west.set_upstream("up", self.east.uri + "?channel_max=4")
+        self.west.federate("^x$", "exchanges")
+        for _ in range(2):  # Each time, the link finds the internal exchange of the earlier connection.
+            self.await_links(self.west, 1)
+            self.west.ctl("pause_upstream", "up")
+            await_that(lambda: not self.east.rows("list_consumers"), "the link is paused")
+            self.west.ctl("resume_upstream", "up")
+        self.await_links(self.west, 1)
+        self.east.default_client.publish("x", "k", b"one")
+        self.assertEqual(self.get(self.west.default_client).body, b"one")
+
     def test_queue(self):
         self.queue(self.east.default_client)
         self.queue(self.west.default_client)
