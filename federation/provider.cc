@@ -51,7 +51,8 @@ std::string RevisionOf(const FederationLink& link) {
                   upstream.keeps_resources, " ", upstream.delivery_limit, " ",
                   upstream.refused_queue, "\n");
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
-  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, "\n");
+  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, upstream.exceeded_limit,
+                  "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, link.federation_name, "\n", link.cluster_id, "\n",
                     exchange->exchange->type, "\n",
@@ -70,6 +71,7 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
   const auto is_administrator = [&topology](const std::string& user) {
     return user.empty() || broker::IsCatalogAdministrator(topology, user);
   };
+  if (is_administrator(upstream->set_user)) upstream->exceeded_limit.clear();
   if (is_administrator(upstream->user)) {
     if (is_administrator(upstream->set_user)) return;
     upstream->user = upstream->set_user;
@@ -322,6 +324,11 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
     spec.source_objects = exchange->federation_name;
     if (!may_be_foreign) AddCleanups(*exchange, former_names, current_, &spec);
+  }
+  if (!upstream.exceeded_limit.empty()) {  // The cleanups above are not refused.
+    spec.source.refusal = absl::StrCat(
+        "the upstream set of the user '", upstream.set_user, "' exceeds a limit of the upstream '",
+        upstream.name, "'; lower or remove the key '", upstream.exceeded_limit, "' in the set");
   }
   // A standby's inherited name changes without a retirement, for example when it is split off.
   now.owns_queue = spec.retirement != nullptr && (!is_inherited || listed_->site().ServesClients());

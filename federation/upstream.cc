@@ -76,6 +76,13 @@ void Choose(const std::optional<Type>& override_value, const std::optional<Type>
   }
 }
 
+// See Upstream::exceeded_limit.
+std::string ExceededLimit(const UpstreamKeys& set, const UpstreamKeys& upstream) {
+  if (upstream.expires_ms && set.expires_ms > upstream.expires_ms) return "expires";
+  if (upstream.message_ttl_ms && set.message_ttl_ms > upstream.message_ttl_ms) return "message-ttl";
+  return {};
+}
+
 Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view name) {
   const UpstreamKeys& keys = selected.keys;
   const UpstreamKeys& over = selected.element.overrides;
@@ -101,6 +108,7 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   const bool is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
                         ((is_exchange ? over.exchange : over.queue) && is_own_set);
   upstream.is_other_object = (keys.exchange || keys.queue) && !is_named;
+  if (is_exchange && !is_own_set) upstream.exceeded_limit = ExceededLimit(over, keys);
   upstream.consumer_tag = absl::StrCat("federation-link-", upstream.name);
   Choose(over.consumer_tag, keys.consumer_tag, &upstream.consumer_tag);
   Choose(over.prefetch, keys.prefetch, &upstream.prefetch);

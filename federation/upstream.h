@@ -55,6 +55,9 @@ struct Upstream {
   cluster::QueueType queue_type = cluster::QueueType::kQuorum;
   bool keeps_resources = false;   // Do not delete upstream objects with the link.
   bool uses_one_channel = false;  // For messages and for declarations.
+  // A key with which another user's set lets the upstream queue, or its messages, stay longer than
+  // the upstream does. Empty if there is none, or if the set is an administrator's.
+  std::string exceeded_limit;
 };
 
 // True if the policy definition names upstreams.

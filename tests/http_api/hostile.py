@@ -94,6 +94,34 @@ class FederationRightsTest(WithMaker):
         self.as_maker("PUT", "/exchanges/own/loot", {"type": "fanout"})
         self.await_error("NOT_ALLOWED")  # The link of this exchange acts for the user of the set.
 
+    def test_a_set_cannot_exceed_the_limits_of_an_upstream_with_credentials(self):
+        far = self.enterContext(Node("far"))
+        value = {"uri": far.uri + "/%2F", "exchange": "amq.fanout", "expires": 10 ** 6, "message-ttl": 10 ** 6}
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value))
+
+        def put_set(keys):
+            self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "far"} | keys]})
+
+        def await_running():
+            await_that(lambda: [row["status"] for row in self.node.api("GET", "/federation-links")[1]] == ["running"], "it runs")
+
+        self.as_maker("PUT", "/exchanges/own/news", {"type": "fanout"})
+        self.as_maker("PUT", "/policies/own/p", {"pattern": "^news$", "definition": {"federation-upstream-set": "set"}})
+        for key in ("expires", "message-ttl"):
+            put_set({key: 10 ** 9})
+            self.await_error(f"remove the key '{key}'")
+        self.assertEqual(far.rows("list_queues", "name"), [])
+        put_set({"expires": 10 ** 6, "message-ttl": 10 ** 5})
+        await_running()
+        put_set({"expires": 10 ** 9})
+        self.await_error("remove the key 'expires'")
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream-set", "set", '[{"upstream": "far", "expires": 1000000000}]')
+        await_running()
+        put_set({"message-ttl": 10 ** 9})
+        self.await_error("remove the key 'message-ttl'")
+        self.as_maker("DELETE", "/policies/own/p")
+        await_that(lambda: not far.rows("list_queues", "name"), "the upstream queue is deleted with the link")
+
     def test_an_exchange_cannot_take_the_upstream_queue_of_another_vhost(self):
         self.node.ctl("add_vhost", "own:prod")
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "news", '{"uri": "amqp:///other", "exchange": "amq.fanout"}')
