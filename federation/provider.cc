@@ -51,8 +51,7 @@ std::string RevisionOf(const FederationLink& link) {
                   upstream.keeps_resources, " ", upstream.delivery_limit, " ",
                   upstream.refused_queue, "\n");
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
-  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, upstream.exceeded_limit,
-                  "\n");
+  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, link.federation_name, "\n", link.cluster_id, "\n",
                     exchange->exchange->type, "\n",
@@ -71,7 +70,13 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
   const auto is_administrator = [&topology](const std::string& user) {
     return user.empty() || broker::IsCatalogAdministrator(topology, user);
   };
-  if (is_administrator(upstream->set_user)) upstream->exceeded_limit.clear();
+  // If the link stopped instead, these limits would delete the messages that wait for it.
+  if (!is_administrator(upstream->set_user)) {
+    if (const auto most = upstream->expires_ms_max)
+      upstream->expires_ms = std::min(upstream->expires_ms, most);
+    if (const auto most = upstream->message_ttl_ms_max)
+      upstream->message_ttl_ms = std::min(upstream->message_ttl_ms, most);
+  }
   if (is_administrator(upstream->user)) {
     if (is_administrator(upstream->set_user)) return;
     upstream->user = upstream->set_user;
@@ -324,11 +329,6 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
     spec.source_objects = exchange->federation_name;
     if (!may_be_foreign) AddCleanups(*exchange, former_names, current_, &spec);
-  }
-  if (!upstream.exceeded_limit.empty()) {  // The cleanups above are not refused.
-    spec.source.refusal = absl::StrCat(
-        "the upstream set of the user '", upstream.set_user, "' exceeds a limit of the upstream '",
-        upstream.name, "'; lower or remove the key '", upstream.exceeded_limit, "' in the set");
   }
   // A standby's inherited name changes without a retirement, for example when it is split off.
   now.owns_queue = spec.retirement != nullptr && (!is_inherited || listed_->site().ServesClients());

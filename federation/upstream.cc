@@ -76,13 +76,6 @@ void Choose(const std::optional<Type>& override_value, const std::optional<Type>
   }
 }
 
-// See Upstream::exceeded_limit.
-std::string ExceededLimit(const UpstreamKeys& set, const UpstreamKeys& upstream) {
-  if (upstream.expires_ms && set.expires_ms > upstream.expires_ms) return "expires";
-  if (upstream.message_ttl_ms && set.message_ttl_ms > upstream.message_ttl_ms) return "message-ttl";
-  return {};
-}
-
 Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view name) {
   const UpstreamKeys& keys = selected.keys;
   const UpstreamKeys& over = selected.element.overrides;
@@ -108,7 +101,6 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   const bool is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
                         ((is_exchange ? over.exchange : over.queue) && is_own_set);
   upstream.is_other_object = (keys.exchange || keys.queue) && !is_named;
-  if (is_exchange && !is_own_set) upstream.exceeded_limit = ExceededLimit(over, keys);
   upstream.consumer_tag = absl::StrCat("federation-link-", upstream.name);
   Choose(over.consumer_tag, keys.consumer_tag, &upstream.consumer_tag);
   Choose(over.prefetch, keys.prefetch, &upstream.prefetch);
@@ -124,6 +116,10 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   Choose(over.max_hops, keys.max_hops, &upstream.hops_max);
   Choose(over.expires_ms, keys.expires_ms, &upstream.expires_ms);
   Choose(over.message_ttl_ms, keys.message_ttl_ms, &upstream.message_ttl_ms);
+  if (!is_own_set) {
+    upstream.expires_ms_max = keys.expires_ms;
+    upstream.message_ttl_ms_max = keys.message_ttl_ms;
+  }
   Choose(over.queue_type, keys.queue_type, &upstream.queue_type);
   Choose(over.keeps_resources, keys.keeps_resources, &upstream.keeps_resources);
   Choose(over.uses_one_channel, keys.uses_one_channel, &upstream.uses_one_channel);

@@ -51,13 +51,13 @@ struct Upstream {
   // Settings of the upstream queue, in which messages wait for the link.
   std::optional<int64_t> expires_ms;  // Deleted after this time without a connection.
   std::optional<int64_t> message_ttl_ms;
+  // The upstream's own values of these two, if the upstream set belongs to another user.
+  std::optional<int64_t> expires_ms_max;
+  std::optional<int64_t> message_ttl_ms_max;
   // RabbitMQ's default is a classic queue, which is lost with its node.
   cluster::QueueType queue_type = cluster::QueueType::kQuorum;
   bool keeps_resources = false;   // Do not delete upstream objects with the link.
   bool uses_one_channel = false;  // For messages and for declarations.
-  // A key with which another user's set lets the upstream queue, or its messages, stay longer than
-  // the upstream does. Empty if there is none, or if the set is an administrator's.
-  std::string exceeded_limit;
 };
 
 // True if the policy definition names upstreams.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -17,6 +18,7 @@
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 #include "cluster/parameters/migration.h"
+#include "cluster/parameters/upstream.h"
 #include "management/http/body.h"
 #include "management/json/queue_rows.h"
 #include "management/list.h"
@@ -79,6 +81,32 @@ HttpResponse GetParameter(const Context& context, const Request& request) {
   return found.size == 0 ? NotFound() : AnswerObject(request, found.make(0, request.columns()));
 }
 
+// The links of a set never exceed the limits of another user's upstream, so a higher value would
+// have no effect.
+void CheckLimitsOfUpstreams(const broker::Topology& topology, const cluster::Parameter& set,
+                            std::vector<std::string>* errors) {
+  const broker::VhostView* const vhost = topology.FindVhost(set.vhost);
+  const auto elements = cluster::ParseUpstreamSet(set);
+  if (vhost == nullptr || !elements.ok()) return;
+  std::map<std::string, absl::StatusOr<cluster::UpstreamKeys>> parsed;  // By name.
+  for (const cluster::UpstreamSetElement& element : *elements) {
+    const auto* const upstream =
+        vhost->FindParameter(cluster::kUpstreamComponent, element.upstream);
+    if (upstream == nullptr || upstream->user == set.user) continue;
+    const auto [known, is_new] = parsed.try_emplace(element.upstream);
+    if (is_new) known->second = cluster::ParseUpstream(*upstream);
+    const absl::StatusOr<cluster::UpstreamKeys>& keys = known->second;
+    if (!keys.ok()) continue;
+    const auto check = [&](const char* key, auto value, auto most) {
+      if (!most || value <= most) return;
+      errors->push_back(absl::StrCat(key, " is ", *value, ", but the upstream \"", element.upstream,
+                                     "\" of another user allows at most ", *most));
+    };
+    check("expires", element.overrides.expires_ms, keys->expires_ms);
+    check("message-ttl", element.overrides.message_ttl_ms, keys->message_ttl_ms);
+  }
+}
+
 // Sets the owner of the parameter. Returns the reasons why the caller may not store this value, one
 // per line.
 std::string WhyInvalid(const Context& context, const Request& request,
@@ -104,6 +132,8 @@ std::string WhyInvalid(const Context& context, const Request& request,
       broker::IsUnrestrictedAdministrator(*context.broker.topology(), parameter->user,
                                           check.own_vhosts))
     parameter->user.clear();
+  if (parameter->component == cluster::kUpstreamSetComponent && !parameter->user.empty())
+    CheckLimitsOfUpstreams(*context.broker.topology(), *parameter, &check.errors);
   return check.ToText();
 }
 

@@ -96,31 +96,31 @@ class FederationRightsTest(WithMaker):
 
     def test_a_set_cannot_exceed_the_limits_of_an_upstream_with_credentials(self):
         far = self.enterContext(Node("far"))
-        value = {"uri": far.uri + "/%2F", "exchange": "amq.fanout", "expires": 10 ** 6, "message-ttl": 10 ** 6}
-        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value))
+
+        def put_upstream(limit):
+            value = {"uri": far.uri + "/%2F", "exchange": "amq.fanout", "expires": limit, "message-ttl": limit}
+            self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value))
 
         def put_set(keys):
-            self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "far"} | keys]})
+            return self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "far"} | keys]})
 
-        def await_running():
-            await_that(lambda: [row["status"] for row in self.node.api("GET", "/federation-links")[1]] == ["running"], "it runs")
+        def limits_of_new_link(exchange):
+            self.as_maker("PUT", f"/exchanges/own/{exchange}", {"type": "fanout"})
+            queue, = await_that(lambda: [row for row in far.rows("list_queues", "name", "arguments")
+                                         if row["name"].endswith(exchange)], "the link has declared its queue")
+            return queue["arguments"]["x-expires"], queue["arguments"]["x-message-ttl"]
 
-        self.as_maker("PUT", "/exchanges/own/news", {"type": "fanout"})
-        self.as_maker("PUT", "/policies/own/p", {"pattern": "^news$", "definition": {"federation-upstream-set": "set"}})
+        put_upstream(3_000_000)
         for key in ("expires", "message-ttl"):
-            put_set({key: 10 ** 9})
-            self.await_error(f"remove the key '{key}'")
-        self.assertEqual(far.rows("list_queues", "name"), [])
-        put_set({"expires": 10 ** 6, "message-ttl": 10 ** 5})
-        await_running()
-        put_set({"expires": 10 ** 9})
-        self.await_error("remove the key 'expires'")
-        self.node.ctl("set_parameter", "-p", "own", "federation-upstream-set", "set", '[{"upstream": "far", "expires": 1000000000}]')
-        await_running()
-        put_set({"message-ttl": 10 ** 9})
-        self.await_error("remove the key 'message-ttl'")
-        self.as_maker("DELETE", "/policies/own/p")
-        await_that(lambda: not far.rows("list_queues", "name"), "the upstream queue is deleted with the link")
+            self.assertIn(f"{key} is 3000001, but", put_set({key: 3_000_001})[1]["reason"])
+        self.assertEqual(put_set({"expires": 3_000_000, "message-ttl": 2_000_000})[0], 201)
+        self.as_maker("PUT", "/policies/own/p", {"pattern": "^news", "definition": {"federation-upstream-set": "set"}})
+        self.assertEqual(limits_of_new_link("news1"), (3_000_000, 2_000_000))
+        put_upstream(1_000_000)
+        self.assertEqual(limits_of_new_link("news2"), (1_000_000, 1_000_000))
+        await_that(lambda: [row["status"] for row in self.node.api("GET", "/federation-links")[1]] == ["running"] * 2, "both run")
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream-set", "set", '[{"upstream": "far", "expires": 4000000}]')
+        self.assertEqual(limits_of_new_link("news3"), (4_000_000, 1_000_000))
 
     def test_an_exchange_cannot_take_the_upstream_queue_of_another_vhost(self):
         self.node.ctl("add_vhost", "own:prod")
