@@ -95,6 +95,13 @@ bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLin
   return false;
 }
 
+// Otherwise a tenant could read the upstream queue of another one, or declare its own without
+// limits. A migration moves these queues too.
+bool ReadsObjectOfAnotherLink(const Upstream& upstream) {
+  return upstream.object.starts_with("federation: ") && !upstream.is_named &&
+         upstream.move == cluster::Move::kNo;
+}
+
 // Returns whether a running link can keep its old data. Requires: the ids and revisions are equal.
 bool IsSame(const FederationLink& a, const FederationLink& b) {
   if (a.kind == Kind::kQueue) {
@@ -325,6 +332,10 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   if (MayShareUpstreamQueue(*listed_, *data)) {
     spec.source.refusal =
         "the upstream queue could belong to another vhost; use an exchange whose name has no colon";
+    spec.revision += " refused";
+  } else if (ReadsObjectOfAnotherLink(upstream)) {
+    spec.source.refusal =
+        "names that begin with 'federation: ' belong to other links; name it in an upstream";
     spec.revision += " refused";
   } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
     spec.source_objects = exchange->federation_name;

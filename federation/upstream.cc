@@ -98,9 +98,9 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   }
   const bool is_exchange = kind == Kind::kExchange;
   const bool is_own_set = selected.set_user.empty() || selected.set_user == selected.user;
-  const bool is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
-                        ((is_exchange ? over.exchange : over.queue) && is_own_set);
-  upstream.is_other_object = (keys.exchange || keys.queue) && !is_named;
+  upstream.is_named = upstream.object == (is_exchange ? keys.exchange : keys.queue) ||
+                      ((is_exchange ? over.exchange : over.queue) && is_own_set);
+  upstream.is_other_object = (keys.exchange || keys.queue) && !upstream.is_named;
   upstream.consumer_tag = absl::StrCat("federation-link-", upstream.name);
   Choose(over.consumer_tag, keys.consumer_tag, &upstream.consumer_tag);
   Choose(over.prefetch, keys.prefetch, &upstream.prefetch);

@@ -34,6 +34,7 @@ struct Upstream {
   base::SecretList uris;
   std::string object;            // The name of the upstream exchange or queue.
   bool is_other_object = false;  // `user` has named an exchange or a queue, but not this one.
+  bool is_named = false;         // `user` has named this one.
   std::string consumer_tag;
   uint16_t prefetch = 1000;
   absl::Duration reconnect_delay = absl::Seconds(5);

@@ -137,8 +137,9 @@ bool ConnectedRun::Supports(End end, std::string_view capability) const {
 // ---- Failures and ends --------------------------------------------------------------------------
 
 absl::Status ConnectedRun::About(End end, const absl::Status& why) const {
-  return absl::Status(why.code(), absl::StrCat(end == End::kDestination ? "destination" : "source",
-                                               " ", Uri(end), ": ", why.message()));
+  return absl::Status(why.code(),
+                      absl::StrCat(end == End::kDestination ? "destination" : "source",
+                                   Uri(end).empty() ? "" : " ", Uri(end), ": ", why.message()));
 }
 
 template <typename Notify>

@@ -122,6 +122,22 @@ class FederationRightsTest(WithMaker):
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream-set", "set", '[{"upstream": "far", "expires": 4000000}]')
         self.assertEqual(limits_of_new_link("news3"), (4_000_000, 1_000_000))
 
+    def test_only_the_owner_of_an_upstream_can_link_the_objects_of_other_links(self):
+        far, name = self.enterContext(Node("far")), "federation: orders -> other"
+        far.client().ask("queue.declare", {"queue": name, "durable": True})
+        far.client().publish_confirmed(name, [b"secret"])
+        value = {"uri": far.uri + "/%2F"}
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value))
+        self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "far", "queue": name}]})
+        self.as_maker("PUT", "/queues/own/loot", {"durable": True})
+        self.as_maker("PUT", f"/exchanges/own/{urllib.parse.quote(name + ' A')}", {"type": "fanout"})
+        self.as_maker("PUT", "/policies/own/p", {"pattern": "^(loot|federation)", "definition": {"federation-upstream-set": "set"}})
+        self.await_error("source: names that begin with 'federation: '", links=2)
+        self.assertEqual(far.rows("list_connections", "name")[2:], [])  # Only the two clients above.
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value | {"queue": name}))
+        await_that(lambda: [row.get("queue") for row in self.node.api("GET", "/federation-links")[1]
+                            if row["status"] == "running"] == ["loot"], "the link of the named queue runs")
+
     def test_an_exchange_cannot_take_the_upstream_queue_of_another_vhost(self):
         self.node.ctl("add_vhost", "own:prod")
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "news", '{"uri": "amqp:///other", "exchange": "amq.fanout"}')
