@@ -91,6 +91,7 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
   };
   platform.former_names = std::make_shared<FormerNames>([broker](std::string value) {
     if (!broker->topology()->site().ServesClients()) return;  // A standby gets it from its source.
+    if (!broker->node().HoldsLease()) return;  // The value could replace a newer one.
     StoreOf(broker).write({cluster::kFormerNamesParameter, std::move(value)}, [](bool) {});
   });
   platform.find_bindings = [broker](const std::string& vhost, const std::string& exchange) {

@@ -87,18 +87,17 @@ FormerNames::Entries FormerNames::Update(const std::string& name, const std::str
   const auto was_renamed = [&record](const auto& entry) {
     return entry.first.second == record.name;
   };
+  // The name has new upstream queues, which another rename must retire.
+  const bool is_used_again = std::ranges::contains(record.retired, name);
   if (record.name == name) {
     std::erase_if(unstored_, is_stored);
   } else if (std::ranges::none_of(unstored_, was_renamed)) {
     record.entries.clear();
     record.retired.clear();
   }
-  // A retired entry stays until the next rename, so that a slow node does not store it again.
   const auto is_void = [&](const auto& entry) {
     return entry.first.second == name || (entry.second <= now && entry.second != kRetired);
   };
-  const auto is_over = [now](const auto& entry) { return entry.second <= now; };
-  if (record.name != name) std::erase_if(record.entries, is_over);
   std::erase_if(unstored_, is_void);
   std::erase_if(record.entries, is_void);
   std::erase(record.retired, name);
@@ -106,11 +105,19 @@ FormerNames::Entries FormerNames::Update(const std::string& name, const std::str
     record.entries[key] = until;
     if (until == kRetired) record.AddRetired(key.second);
   }
-  if (!unstored_.empty() && now >= stores_at_) {
+  // A retired entry stays as long as its name, so that a slow node does not retire it again.
+  std::erase_if(record.entries, [&record](const auto& entry) {
+    return entry.second == kRetired && !std::ranges::contains(record.retired, entry.first.second);
+  });
+  if ((is_used_again || !unstored_.empty()) && now >= stores_at_) {
     stores_at_ = now + kStorePause;
     store_(SerializeFormerNames(name, record));
   }
-  std::erase_if(record.entries, is_over);
+  finished_.clear();
+  for (const auto& [key, until] : record.entries) {
+    if (until == kRetired) finished_.insert(key);
+  }
+  for (const Key& key : finished_) record.entries.erase(key);
   return std::move(record.entries);
 }
 

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,7 +22,8 @@ namespace warren::federation {
 // Threads: one.
 class FormerNames {
  public:
-  using Entries = std::map<std::pair<std::string, std::string>, absl::Time>;  // Link, name; until.
+  using Key = std::pair<std::string, std::string>;  // A link and a name.
+  using Entries = std::map<Key, absl::Time>;        // With UNTIL.
 
   // store(value) asks the catalog to set the parameter. It must not block, and may fail.
   explicit FormerNames(std::function<void(std::string)> store) : store_(std::move(store)) {}
@@ -34,12 +36,16 @@ class FormerNames {
   // `stored` is the value of the parameter.
   Entries Update(const std::string& name, const std::string& stored, absl::Time now);
 
+  // Returns the finished retirements that the last Update() has found.
+  const std::set<Key>& finished() const { return finished_; }
+
   // Returns the last few names before `name` whose queue a link has retired, the oldest first.
   static std::vector<std::string> RetiredNames(const std::string& name, const std::string& stored);
 
  private:
   const std::function<void(std::string)> store_;
   Entries unstored_;
+  std::set<Key> finished_;
   absl::Time stores_at_ = absl::InfinitePast();  // The earliest time for another attempt.
 };
 

@@ -53,6 +53,29 @@ TEST_F(FormerNamesTest, ARetiredNameIsForgottenAlsoByASlowNode) {
   EXPECT_EQ(AfterRestart("b"), "");
 }
 
+TEST_F(FormerNamesTest, ANodeThatHasMissedSeveralRenamesKnowsTheirRetirements) {
+  for (const auto& [from, to] : {std::pair("a", "b"), std::pair("b", "c")}) {
+    Rename(from, to);
+    node_.NoteRetired("link", from, now_);
+    Update(node_, to);
+  }
+  FormerNames slow([](const std::string&) { ADD_FAILURE() << "both renames are stored"; });
+  slow.NoteRename("link", "a", now_);
+  EXPECT_EQ(Update(slow, "c"), "");
+  EXPECT_EQ(slow.finished(), (std::set<FormerNames::Key>{{"link", "a"}, {"link", "b"}}));
+}
+
+TEST_F(FormerNamesTest, ANameThatWasUsedAgainIsRetiredAgain) {
+  Rename("a", "b");
+  node_.NoteRetired("link", "a", now_);
+  Update(node_, "b");
+  now_ += absl::Seconds(2);
+  Update(node_, "a");  // The link was not defined at this rename.
+  Rename("a", "b");
+  EXPECT_EQ(AfterRestart("b"), "a");
+  EXPECT_TRUE(node_.finished().empty());
+}
+
 TEST_F(FormerNamesTest, TheLastRetiredNamesStayKnown) {
   using Names = std::vector<std::string>;
   const auto retire = [this](const std::string& from, const std::string& to) {

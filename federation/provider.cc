@@ -145,11 +145,30 @@ std::string StoredFormerNames(const broker::Topology& topology) {
   return stored == nullptr ? "" : stored->value_json;
 }
 
+class FinishedCleanup final : public links::LinkLogic {
+ public:
+  void Begin(links::LinkRun* run) override { run->Finish(); }
+};
+
+// A node that was cut off can still have a cleanup that another node has done. The name may belong
+// to another cluster by now.
+std::shared_ptr<const links::LinkSpec> CleanupUnlessRetired(
+    const links::LinkSpec& link, const std::shared_ptr<const CurrentLinks>& current,
+    decltype(links::LinkSpec::make_logic) make_logic) {
+  const FormerNames::Key key{ShortId(link.id), link.source_objects};
+  return links::CleanupOf(link,
+                          [key, current, make_logic = std::move(make_logic)](
+                              const auto& data) -> std::unique_ptr<links::LinkLogic> {
+                            if (current->IsRetired(key)) return std::make_unique<FinishedCleanup>();
+                            return make_logic(data);
+                          });
+}
+
 // `earlier` is the retirement of the queue before this one, or null.
 std::shared_ptr<const links::LinkSpec> RetirementOf(
     const links::LinkSpec& link, std::shared_ptr<const links::LinkSpec> earlier,
     const std::shared_ptr<const CurrentLinks>& current) {
-  links::LinkSpec retirement = *links::CleanupOf(link, [current](const auto& data) {
+  links::LinkSpec retirement = *CleanupUnlessRetired(link, current, [current](const auto& data) {
     const auto former = std::static_pointer_cast<const ExchangeLinkData>(data);
     return std::make_unique<ExchangeLink>(
         former, ExchangeLink::Retirement{.new_name = current->PresentNameOf(*former)});
@@ -172,7 +191,7 @@ void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& forme
     spec->retirement = RetirementOf(former, spec->retirement, current);
   }
   spec->retirement = RetirementOf(*spec, spec->retirement, current);
-  spec->removal = links::CleanupOf(*spec, [current](const auto& data) {
+  spec->removal = CleanupUnlessRetired(*spec, current, [current](const auto& data) {
     return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data),
                                              current);
   });
@@ -384,7 +403,9 @@ std::vector<links::LinkSpec> FederationProvider::List(
     specs.push_back({.id = id, .source = {}, .destination = {}});  // It may still be defined.
   }
   known_ = std::move(known);
-  current_->Set(std::move(listing.links));
+  current_->Set(std::move(listing.links), platform_.former_names == nullptr
+                                              ? std::set<FormerNames::Key>()
+                                              : platform_.former_names->finished());
   std::sort(specs.begin(), specs.end(),
             [](const links::LinkSpec& a, const links::LinkSpec& b) { return a.id < b.id; });
   return specs;

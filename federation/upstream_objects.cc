@@ -52,9 +52,15 @@ std::string UpstreamExchangeName(const std::string& queue, char suffix) {
   return absl::StrCat(queue, " ", std::string(1, suffix));
 }
 
-void CurrentLinks::Set(Links links) {
+void CurrentLinks::Set(Links links, std::set<FormerNames::Key> retired) {
   const absl::MutexLock lock(&mutex_);
   links_ = std::move(links);
+  retired_ = std::move(retired);
+}
+
+bool CurrentLinks::IsRetired(const FormerNames::Key& key) const {
+  const absl::MutexLock lock(&mutex_);
+  return retired_.contains(key);
 }
 
 CurrentLinks::Links CurrentLinks::NamesakesOf(const FederationLink& link) const {

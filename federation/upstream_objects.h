@@ -3,11 +3,13 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
 
+#include "federation/former_names.h"
 #include "federation/link_channels.h"
 #include "federation/link_data.h"
 #include "federation/path_header.h"
@@ -26,15 +28,18 @@ std::string UpstreamExchangeName(const std::string& queue, char suffix);
 class CurrentLinks {
  public:
   using Links = std::vector<std::shared_ptr<const FederationLink>>;
-  void Set(Links links);
+  void Set(Links links, std::set<FormerNames::Key> retired);
   // Returns the links that differ from `link` only in their upstreams.
   Links NamesakesOf(const FederationLink& link) const;
   // Returns the federation name that `link` has now; empty if it is no longer defined.
   std::string PresentNameOf(const FederationLink& link) const;
+  // Returns whether some node has retired the queue that a link had under a former name.
+  bool IsRetired(const FormerNames::Key& key) const;
 
  private:
   mutable absl::Mutex mutex_;
   Links links_ ABSL_GUARDED_BY(mutex_);
+  std::set<FormerNames::Key> retired_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Deletes what an exchange link has declared upstream, after the link's definition was deleted.

@@ -360,6 +360,32 @@ class NodesTest(FederationTest):
         nodes[before].ctl("revive")
         await_that(lambda: place() == before, f"the link is back on {before}")
 
+    def test_a_node_that_has_missed_renames_leaves_the_queue_of_the_old_name_alone(self):
+        nodes = {node.member: node for node in self.enterContext(Cluster("abc")).values()}
+        first, upstream = nodes["warren@a"], self.start("east")
+        self.exchange(first.client())
+        first.ctl("set_cluster_name", "name-0")
+        first.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
+        first.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+        await_that(lambda: first.rows("federation_status", "status") == [{"status": "running"}], "the link runs")
+        frozen = nodes.pop(first.rows("federation_status", "node")[0]["node"])
+        other = next(iter(nodes.values()))
+
+        def rename(number):
+            await_that(lambda: other.attempt("set_cluster_name", f"name-{number}").returncode == 0, "the cluster is renamed")
+            await_that(lambda: f'"name-{number - 1}",0]' in other.ctl("list_global_parameters"), "the old queue is retired")
+
+        self.addCleanup(frozen.group.thaw)
+        frozen.group.freeze()
+        rename(1)
+        rename(2)
+        taken = "federation: x -> name-0"  # By another cluster, whose link is down.
+        self.queue(upstream.default_client, taken)
+        upstream.default_client.publish_confirmed(taken, [b"waits"])
+        frozen.group.thaw()
+        frozen.await_log("link.finished")
+        self.assertEqual(self.length(upstream.client(), taken), 1)
+
     def test_a_node_that_gets_the_link_after_a_rename_empties_the_old_queue(self):
         nodes = {node.member: node for node in self.enterContext(Cluster("abc")).values()}
         first, upstream = nodes["warren@a"], self.start("east")
