@@ -51,7 +51,7 @@ std::string RevisionOf(const FederationLink& link) {
                   upstream.keeps_resources, " ", upstream.delivery_limit, " ",
                   upstream.refused_queue, "\n");
   absl::StrAppend(&all, upstream.uris.hash(), "\n");
-  absl::StrAppend(&all, upstream.is_other_object, " ", upstream.publisher, "\n");
+  absl::StrAppend(&all, upstream.is_other_object, upstream.is_named, " ", upstream.publisher, "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, link.federation_name, "\n", link.cluster_id, "\n",
                     exchange->exchange->type, "\n",
