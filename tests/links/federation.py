@@ -383,8 +383,11 @@ class NodesTest(FederationTest):
         self.queue(upstream.default_client, taken)
         upstream.default_client.publish_confirmed(taken, [b"waits"])
         frozen.group.thaw()
-        frozen.await_log("link.finished")
-        self.assertEqual(self.length(upstream.client(), taken), 1)
+        await_that(lambda: other.attempt("federation_status", "node", "status").stdout.split()[-2:] == [frozen.member, "running"],
+                   "the link is back")
+        rename(3)  # Earlier retirements have begun by then.
+        self.assertEqual({row["name"]: row["messages"] for row in upstream.rows("list_queues", "name", "messages")},
+                         {taken: 1, "federation: x -> name-3": 0})
 
     def test_a_node_that_gets_the_link_after_a_rename_empties_the_old_queue(self):
         nodes = {node.member: node for node in self.enterContext(Cluster("abc")).values()}
