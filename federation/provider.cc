@@ -98,7 +98,9 @@ bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLin
 // Otherwise a tenant could read the upstream queue of another one, or declare its own without
 // limits. A migration moves these queues too.
 bool ReadsObjectOfAnotherLink(const Upstream& upstream) {
-  return upstream.object.starts_with("federation: ") && !upstream.is_named &&
+  std::string name = upstream.object;
+  std::erase_if(name, [](char c) { return c == '\r' || c == '\n'; });  // As the upstream does.
+  return name.starts_with("federation: ") && !upstream.is_named &&
          upstream.move == cluster::Move::kNo;
 }
 

@@ -128,11 +128,12 @@ class FederationRightsTest(WithMaker):
         far.client().publish_confirmed(name, [b"secret"])
         value = {"uri": far.uri + "/%2F"}
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value))
-        self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [{"upstream": "far", "queue": name}]})
+        self.as_maker("PUT", "/parameters/federation-upstream-set/own/set", {"value": [
+            {"upstream": "far", "queue": each} for each in (name, f"\n{name}", name.replace("d", "d\r", 1))]})
         self.as_maker("PUT", "/queues/own/loot", {"durable": True})
         self.as_maker("PUT", f"/exchanges/own/{urllib.parse.quote(name + ' A')}", {"type": "fanout"})
         self.as_maker("PUT", "/policies/own/p", {"pattern": "^(loot|federation)", "definition": {"federation-upstream-set": "set"}})
-        self.await_error("source: names that begin with 'federation: '", links=2)
+        self.await_error("source: names that begin with 'federation: '", links=4)
         self.assertEqual(far.rows("list_connections", "name")[2:], [])  # Only the two clients above.
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "far", json.dumps(value | {"queue": name}))
         await_that(lambda: [row.get("queue") for row in self.node.api("GET", "/federation-links")[1]
