@@ -86,11 +86,16 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
 }
 
 // The name of an upstream queue ends with VHOST:EXCHANGE, as in RabbitMQ. Both can contain colons.
+// If the upstream vhost has the link's name, and the exchanges differ, it ends with EXCHANGE alone.
 bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
   if (link.kind != Kind::kExchange) return false;
   for (size_t at = link.object.find(':'); at != std::string::npos;
        at = link.object.find(':', at + 1)) {
-    if (topology.FindVhost(link.vhost + ":" + link.object.substr(0, at)) != nullptr) return true;
+    const std::string first = link.object.substr(0, at);
+    if (topology.FindVhost(link.vhost + ":" + first) != nullptr) return true;
+    if (link.upstream.object == link.object || first == link.vhost) continue;
+    const broker::VhostView* const other = topology.FindVhost(first);
+    if (other != nullptr && other->FindExchange(link.object.substr(at + 1)) != nullptr) return true;
   }
   return false;
 }
@@ -350,6 +355,9 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   const bool is_inherited =
       listed_->FindGlobalParameter(cluster::kFederationNameParameter) != nullptr;
   const bool may_be_foreign = !now.was_in_use || (upstream.is_paused && is_inherited);
+  const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get());
+  // Also for a refused link: a change would retire a queue that may be another link's.
+  if (exchange != nullptr) spec.source_objects = exchange->federation_name;
   if (MayShareUpstreamQueue(*listed_, *data)) {
     spec.source.refusal =
         "the upstream queue could belong to another vhost; use an exchange whose name has no colon";
@@ -358,9 +366,8 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
     spec.source.refusal =
         "names that begin with 'federation: ' belong to other links; name it in an upstream";
     spec.revision += " refused";
-  } else if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(data.get())) {
-    spec.source_objects = exchange->federation_name;
-    if (!may_be_foreign) AddCleanups(*exchange, former_names, current_, &spec);
+  } else if (exchange != nullptr && !may_be_foreign) {
+    AddCleanups(*exchange, former_names, current_, &spec);
   }
   // A standby's inherited name changes without a retirement, for example when it is split off.
   now.owns_queue = spec.retirement != nullptr && (!is_inherited || listed_->site().ServesClients());

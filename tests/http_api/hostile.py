@@ -146,6 +146,15 @@ class FederationRightsTest(WithMaker):
         self.as_maker("PUT", "/policies/own/p", {"pattern": "^prod", "definition": {"federation-upstream": "news"}})
         self.await_error("could belong to another vhost")
 
+    def test_the_short_name_of_an_upstream_queue_cannot_take_that_of_another_vhost(self):
+        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "news", '{"uri": "amqp://", "exchange": "amq.fanout"}')
+        for exchange in ("other:amq.topic", "other:missing"):
+            self.as_maker("PUT", f"/exchanges/own/{exchange}", {"type": "fanout"})
+        self.as_maker("PUT", "/policies/own/p", {"pattern": "^other", "definition": {"federation-upstream": "news"}})
+        self.await_error("could belong to another vhost")
+        await_that(lambda: [row["exchange"] for row in self.node.api("GET", "/federation-links")[1]
+                            if row["status"] == "running"] == ["other:missing"], "the other link runs")
+
     def test_a_policymaker_reads_only_the_passwords_of_its_own_links(self):
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "theirs", '{"uri": "amqp://fed:canary@/other"}')
         self.as_maker("PUT", "/parameters/federation-upstream/own/mine", {"value": {"uri": "amqp://me:known@far.invalid"}})
