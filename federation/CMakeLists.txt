@@ -23,7 +23,7 @@ warren_library(
   DEPS
     warren::amqp warren::amqp_client warren::base warren::broker warren::catalog warren::links
     warren::parameters warren::routing warren::topology absl::flat_hash_map absl::status
-    absl::strings absl::synchronization absl::time Boost::json)
+    absl::strings absl::synchronization absl::time Boost::json OpenSSL::Crypto)
 
 warren_test(
   NAME federation_tests

@@ -109,7 +109,7 @@ FormerNames::Entries FormerNames::Update(const std::string& name, const std::str
   std::erase_if(record.entries, [&record](const auto& entry) {
     return entry.second == kRetired && !std::ranges::contains(record.retired, entry.first.second);
   });
-  if ((is_used_again || !unstored_.empty()) && now >= stores_at_) {
+  if (is_used_again || (!unstored_.empty() && now >= stores_at_)) {
     stores_at_ = now + kStorePause;
     store_(SerializeFormerNames(name, record));
   }

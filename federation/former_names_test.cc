@@ -69,7 +69,6 @@ TEST_F(FormerNamesTest, ANameThatWasUsedAgainIsRetiredAgain) {
   Rename("a", "b");
   node_.NoteRetired("link", "a", now_);
   Update(node_, "b");
-  now_ += absl::Seconds(2);
   Update(node_, "a");  // The link was not defined at this rename.
   Rename("a", "b");
   EXPECT_EQ(AfterRestart("b"), "a");

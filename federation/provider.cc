@@ -1,11 +1,14 @@
 #include "federation/provider.h"
 
+#include <openssl/sha.h>
+
 #include <algorithm>
 #include <set>
 #include <type_traits>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
@@ -35,6 +38,29 @@ links::LinkId IdOf(const FederationLink& link) {
                                base::EncodePercent(link.object), "/",
                                base::EncodePercent(link.upstream.name), "/",
                                base::EncodePercent(link.upstream.object))};
+}
+
+// Identifies a link in FormerNames. A tenant could choose a name with another link's ShortId().
+std::string LongId(const links::LinkId& id) {
+  constexpr size_t kIdBytes = 12;
+  const std::string names = absl::StrCat(id.vhost, "\n", id.name);
+  std::string hash(SHA256_DIGEST_LENGTH, '\0');
+  SHA256(reinterpret_cast<const unsigned char*>(names.data()), names.size(),
+         reinterpret_cast<unsigned char*>(hash.data()));
+  return absl::BytesToHexString(hash.substr(0, kIdBytes));
+}
+
+// Returns the former names whose queues the link must retire. Earlier versions stored short ids.
+std::set<std::string> NamesToRetire(const FormerNames::Entries& entries,
+                                    const links::LinkId& link) {
+  if (entries.empty()) return {};
+  std::set<std::string> names;
+  for (const std::string& id : {LongId(link), ShortId(link)}) {
+    for (auto each = entries.lower_bound({id, ""});
+         each != entries.end() && each->first.first == id; ++each)
+      names.insert(each->first.second);
+  }
+  return names;
 }
 
 // Returns a hash of all settings whose change must restart the link. A hash reveals no passwords.
@@ -162,13 +188,13 @@ class FinishedCleanup final : public links::LinkLogic {
 std::shared_ptr<const links::LinkSpec> CleanupUnlessRetired(
     const links::LinkSpec& link, const std::shared_ptr<const CurrentLinks>& current,
     decltype(links::LinkSpec::make_logic) make_logic) {
-  const FormerNames::Key key{ShortId(link.id), link.source_objects};
-  return links::CleanupOf(link,
-                          [key, current, make_logic = std::move(make_logic)](
-                              const auto& data) -> std::unique_ptr<links::LinkLogic> {
-                            if (current->IsRetired(key)) return std::make_unique<FinishedCleanup>();
-                            return make_logic(data);
-                          });
+  return links::CleanupOf(
+      link,
+      [id = link.id, name = link.source_objects, current,
+       make_logic = std::move(make_logic)](const auto& data) -> std::unique_ptr<links::LinkLogic> {
+        if (current->IsRetired({LongId(id), name})) return std::make_unique<FinishedCleanup>();
+        return make_logic(data);
+      });
 }
 
 // `earlier` is the retirement of the queue before this one, or null.
@@ -188,12 +214,10 @@ std::shared_ptr<const links::LinkSpec> RetirementOf(
 void AddCleanups(const ExchangeLinkData& link, const FormerNames::Entries& former_names,
                  const std::shared_ptr<const CurrentLinks>& current, links::LinkSpec* spec) {
   if (link.upstream.keeps_resources) return;
-  const std::string id = ShortId(spec->id);
-  for (auto each = former_names.lower_bound({id, ""});
-       each != former_names.end() && each->first.first == id; ++each) {
+  for (const std::string& name : NamesToRetire(former_names, spec->id)) {
     links::LinkSpec former = *spec;
     auto data = std::make_shared<ExchangeLinkData>(link);
-    former.source_objects = data->federation_name = each->first.second;
+    former.source_objects = data->federation_name = name;
     former.data = std::move(data);
     spec->retirement = RetirementOf(former, spec->retirement, current);
   }
@@ -234,12 +258,8 @@ struct FederationProvider::Listing {
   }
 
   Renames RenamesOf(const FederationLink& link) const {
-    const std::string id = ShortId(IdOf(link));
-    Renames renames{.retired = retired_names, .retiring = {}};
-    for (auto each = former_names.lower_bound({id, ""});
-         each != former_names.end() && each->first.first == id; ++each)
-      renames.retiring.push_back(each->first.second);
-    return renames;
+    const std::set<std::string> names = NamesToRetire(former_names, IdOf(link));
+    return {.retired = retired_names, .retiring = {names.begin(), names.end()}};
   }
 };
 
@@ -383,7 +403,7 @@ FormerNames::Entries FederationProvider::FindFormerNames(const broker::Topology&
   for (const auto& [id, before] : known_) {
     if (before.owns_queue && before.data->federation_name != name &&
         before.data->cluster_id == cluster_id)
-      platform_.former_names->NoteRename(ShortId(id), before.data->federation_name, now);
+      platform_.former_names->NoteRename(LongId(id), before.data->federation_name, now);
   }
   return platform_.former_names->Update(name, StoredFormerNames(topology), now);
 }
@@ -424,7 +444,7 @@ bool FederationProvider::OnFinished(const links::LinkSpec& link) {
   if (link.id.component != kComponent || link.source_objects.empty() ||
       platform_.former_names == nullptr)
     return true;
-  platform_.former_names->NoteRetired(ShortId(link.id), link.source_objects,
+  platform_.former_names->NoteRetired(LongId(link.id), link.source_objects,
                                       base::SystemClock().WallNow());
   FindFormerNames(*listed_, broker::FederationName(*listed_, platform_.cluster_name(*listed_)));
   return true;

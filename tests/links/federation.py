@@ -177,6 +177,23 @@ class PairTest(FederationTest):
         await_that(lambda: [row["name"] for row in self.east.rows("list_queues", "name")]
                    == ["federation: x -> renamed"], "only the new queue exists")
 
+    def test_links_with_the_same_short_id_retire_their_own_queues(self):
+        north = self.start("north")
+        self.exchange(self.west.default_client)
+        self.queue(self.west.default_client, exchange="x")
+        self.west.set_upstream("199727", self.east.uri)
+        self.west.set_upstream("214335", north.uri)
+        self.west.ctl("set_policy", "federate", "^x$", '{"federation-upstream-pattern": "[0-9]"}', "--apply-to", "exchanges")
+        self.await_links(self.west, 2)
+        self.assertEqual(len({link["id"] for link in self.west.links()}), 1)
+        self.west.ctl("pause_upstream", "199727")
+        await_that(lambda: not self.east.rows("list_consumers"), "the link is paused")
+        self.east.default_client.publish("x", "k", b"waits")
+        self.west.ctl("set_cluster_name", "renamed")
+        await_that(lambda: '"west",0]' in self.west.ctl("list_global_parameters"), "the other link has retired its queue")
+        self.west.ctl("resume_upstream", "199727")
+        self.assertEqual(self.get(self.west.default_client).body, b"waits")
+
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.default_client)
