@@ -112,16 +112,15 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
 }
 
 // The name of an upstream queue ends with VHOST:EXCHANGE, as in RabbitMQ. Both can contain colons.
-// If the upstream vhost has the link's name, and the exchanges differ, it ends with EXCHANGE alone.
+// The result depends only on names of vhosts, so that no tenant can stop the link of another.
 bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
   if (link.kind != Kind::kExchange) return false;
   for (size_t at = link.object.find(':'); at != std::string::npos;
        at = link.object.find(':', at + 1)) {
     const std::string first = link.object.substr(0, at);
     if (topology.FindVhost(link.vhost + ":" + first) != nullptr) return true;
-    if (link.upstream.object == link.object || first == link.vhost) continue;
-    const broker::VhostView* const other = topology.FindVhost(first);
-    if (other != nullptr && other->FindExchange(link.object.substr(at + 1)) != nullptr) return true;
+    if (first != link.vhost && topology.FindVhost(first) != nullptr && MayEndWithNameAlone(link))
+      return true;
   }
   return false;
 }

@@ -48,6 +48,15 @@ std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) 
   return name;
 }
 
+bool MayEndWithNameAlone(const FederationLink& link) {
+  if (link.upstream.object == link.object) return false;
+  for (size_t i = 0; i < link.upstream.uris.size(); ++i) {
+    const auto uri = amqp::ParseUri(link.upstream.uris[i].Reveal());
+    if (!uri.ok() || uri->vhost.value_or(link.vhost) == link.vhost) return true;
+  }
+  return false;
+}
+
 std::string UpstreamExchangeName(const std::string& queue, char suffix) {
   return absl::StrCat(queue, " ", std::string(1, suffix));
 }

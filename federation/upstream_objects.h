@@ -20,6 +20,8 @@ namespace warren::federation {
 // "federation: EXCHANGE -> CLUSTER", with ":VHOST:NAME" of the local exchange at the end if the
 // vhosts differ, or ":NAME" if only the names differ.
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link);
+// Returns whether that name ends with ":NAME" for one of the link's URIs.
+bool MayEndWithNameAlone(const FederationLink& link);
 // `suffix`: 'A' or 'B'.
 std::string UpstreamExchangeName(const std::string& queue, char suffix);
 

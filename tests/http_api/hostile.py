@@ -147,13 +147,15 @@ class FederationRightsTest(WithMaker):
         self.await_error("could belong to another vhost")
 
     def test_the_short_name_of_an_upstream_queue_cannot_take_that_of_another_vhost(self):
-        self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "news", '{"uri": "amqp://", "exchange": "amq.fanout"}')
-        for exchange in ("other:amq.topic", "other:missing"):
+        for name, uri in (("short", "amqp://"), ("long", "amqp:///other")):
+            self.node.ctl("set_parameter", "-p", "own", "federation-upstream", name, json.dumps({"uri": uri, "exchange": "amq.fanout"}))
+        for exchange in ("other:amq.topic", "other:later", "no-vhost:x"):
             self.as_maker("PUT", f"/exchanges/own/{exchange}", {"type": "fanout"})
-        self.as_maker("PUT", "/policies/own/p", {"pattern": "^other", "definition": {"federation-upstream": "news"}})
-        self.await_error("could belong to another vhost")
-        await_that(lambda: [row["exchange"] for row in self.node.api("GET", "/federation-links")[1]
-                            if row["status"] == "running"] == ["other:missing"], "the other link runs")
+        self.as_maker("PUT", "/policies/own/p", {"pattern": ":", "definition": {"federation-upstream-set": "all"}})
+        self.await_error("could belong to another vhost", links=2)
+        await_that(lambda: {(row["upstream"], row["exchange"]) for row in self.node.api("GET", "/federation-links")[1]
+                            if row["status"] != "running"} == {("short", "other:amq.topic"), ("short", "other:later")},
+                   "the other links run")
 
     def test_a_policymaker_reads_only_the_passwords_of_its_own_links(self):
         self.node.ctl("set_parameter", "-p", "own", "federation-upstream", "theirs", '{"uri": "amqp://fed:canary@/other"}')
