@@ -388,8 +388,12 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   } else if (exchange != nullptr && !may_be_foreign) {
     AddCleanups(*exchange, former_names, current_, &spec);
   }
+  // A refusal can end, and the link then needs the renames that happened meanwhile.
+  const bool had_queue =
+      !spec.source.refusal.empty() && before != known_.end() && before->second.owns_queue;
   // A standby's inherited name changes without a retirement, for example when it is split off.
-  now.owns_queue = spec.retirement != nullptr && (!is_inherited || listed_->site().ServesClients());
+  now.owns_queue = (spec.retirement != nullptr || had_queue) &&
+                   (!is_inherited || listed_->site().ServesClients());
   known->emplace(spec.id, std::move(now));
   return spec;
 }

@@ -194,6 +194,20 @@ class PairTest(FederationTest):
         self.west.ctl("resume_upstream", "199727")
         self.assertEqual(self.get(self.west.default_client).body, b"waits")
 
+    def test_a_rename_while_the_link_is_refused_keeps_the_backlog(self):
+        self.exchange(self.west.default_client, "team:x")
+        self.queue(self.west.default_client, exchange="team:x")
+        self.west.set_upstream("up", self.east.uri, exchange="x")
+        self.west.federate("^team:x$", "exchanges")
+        self.await_links(self.west, 1)
+        self.west.ctl("add_vhost", "team")
+        await_that(lambda: "another vhost" in self.west.links()[0]["error"], self.west.links)
+        self.east.default_client.publish("x", "k", b"waits")
+        self.west.ctl("set_cluster_name", "renamed")
+        self.assertIn("another vhost", self.west.links()[0]["error"])
+        self.west.ctl("delete_vhost", "team")
+        self.assertEqual(self.get(self.west.default_client).body, b"waits")
+
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.default_client)
