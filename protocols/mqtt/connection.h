@@ -30,8 +30,8 @@ struct Terms {
   // takes memory on all nodes.
   uint16_t UnreleasedMax() const {
     constexpr size_t kBytesMax = 4 << 20, kRowBytes = 100;
-    return expiry_seconds == 0 ? UINT16_MAX
-                               : static_cast<uint16_t>(kBytesMax / (kRowBytes + client_id.size()));
+    if (expiry_seconds == 0) return UINT16_MAX;
+    return static_cast<uint16_t>(kBytesMax / (kRowBytes + client_id.size()));
   }
 };
 
