@@ -165,6 +165,12 @@ TEST_F(RuleTest, DefinitionsFromAPartitionAreReportedUntilTheMerge) {
   EXPECT_THAT(First().next_step, HasSubstr("warrenctl heal"));
 }
 
+TEST_F(RuleTest, AStopIsAWarningOnlyIfItTakesLong) {
+  Report('b', "why_not_ready: 'the node is stopping' uptime_seconds: 900");
+  Report('c', "why_not_ready: 'the node is stopping, for more than 30s' uptime_seconds: 900");
+  EXPECT_THAT(Found(), ElementsAre("warning node_down c", "info node_down b"));
+}
+
 TEST_F(RuleTest, MaintenanceIsCriticalOnlyIfNoNodeIsLeft) {
   for (const char node : {'a', 'b'}) Report(node, "why_not_ready: 'maintenance' is_drained: true");
   EXPECT_THAT(Found(), ElementsAre("info node_down a", "info node_down b"));

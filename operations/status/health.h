@@ -14,6 +14,9 @@ namespace warren::operations {
 std::vector<api::Alarm> OwnAlarms(const Context& context, const broker::Alarms& alarms);
 std::vector<api::Alarm> ListAlarms(const Context& context);  // Of all nodes that answer.
 
+// Host::WhyNotOperable() during a stop, unless that takes unusually long.
+inline constexpr char kWhyStopping[] = "the node is stopping";
+
 // Returns an empty text unless this node is stalled.
 std::string WhyDiskHangs(const replication::Node& node);
 // Returns true if this node is stalled and most nodes are much faster, or if its disk has stopped.

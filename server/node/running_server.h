@@ -160,6 +160,7 @@ class RunningServer final : public Server {
   ClientGate client_gate_;
   enum class Phase : uint8_t { kRecovering, kServing, kStopping };
   std::atomic<Phase> phase_ = Phase::kRecovering;  // broker_ may be null in kRecovering.
+  base::MonotonicTime stopping_since_;             // Set before kStopping.
   std::atomic<bool> restarts_for_reset_ = false;
 };
 

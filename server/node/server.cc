@@ -29,6 +29,7 @@ namespace warren::server {
 namespace {
 
 constexpr absl::Duration kTick = absl::Seconds(1);
+constexpr absl::Duration kUsualStopMax = absl::Seconds(30);
 
 void PublishLines(LineBuffer* lines, broker::ShardBroker* shard) {
   const LineBuffer::Taken taken = lines->Take();
@@ -462,6 +463,7 @@ void RunningServer::Stop(absl::Duration within) {
     return;
   }
   partition_controller_.reset();  // Stopped first, because it could accept clients again.
+  stopping_since_ = platform_.clock->Now();
   phase_ = Phase::kStopping;
   SwitchStatsd();
   platform_.heartbeats->End();
@@ -497,7 +499,9 @@ std::string RunningServer::WhyNotOperable() const {
     case Phase::kRecovering:
       return WhyStarting();
     case Phase::kStopping:
-      return "the node is stopping";
+      if (platform_.clock->Now() - stopping_since_ < kUsualStopMax) return operations::kWhyStopping;
+      return absl::StrCat(operations::kWhyStopping, ", for more than ",
+                          absl::FormatDuration(kUsualStopMax));
     case Phase::kServing:
       break;
   }

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "operations/diagnosis/rule.h"
+#include "operations/status/health.h"
 
 namespace warren::operations {
 
@@ -33,6 +34,7 @@ void FindNodeDown(const Observation& seen, Findings* found) {
       finding.evidence = "It refuses clients and leads no queues.";
       finding.next_step = "After the maintenance, run `warrenctl revive` on that node.";
     } else {
+      if (node.recent->why_not_ready() == kWhyStopping) finding.severity = Severity::kInfo;
       if (!serves_clients) finding.severity = Severity::kCritical;
       finding.summary = "A node does not serve clients";
       finding.evidence = absl::StrCat("The reason: ", node.recent->why_not_ready(), ".");
