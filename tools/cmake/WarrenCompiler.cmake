@@ -112,6 +112,8 @@ if(WARREN_SANITIZE)
     add_compile_options(-Wno-tsan)  # Asio has fences, which ThreadSanitizer ignores.
     # The shared runtimes refuse other preloaded libraries, and that of UBSan ignores log_path.
     add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan;-static-libtsan>")
+  else()
+    add_compile_options(-Wno-pass-failed)  # The checks keep clang from unrolling loops as libstdc++ asks.
   endif()
 endif()
 if(WARREN_FUZZ)
