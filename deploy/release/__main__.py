@@ -54,6 +54,8 @@ def _add_standard_library(sysroot):
     run("micromamba", "create", "--yes", "--prefix", sysroot / "conda", "--override-channels", "--channel", "conda-forge",
         *(f"{name}-devel_linux-aarch64={_gcc_version()}" for name in ("libstdcxx", "libgcc")))
     (sysroot / "gcc").symlink_to(f"conda/lib/gcc/aarch64-conda-linux-gnu/{_gcc_version()}")
+    # Those packages lack this library, which Debian's Abseil needs.
+    (sysroot / "gcc/libatomic.so").symlink_to(sysroot / "usr/lib/aarch64-linux-gnu/libatomic.so.1")
 
 
 def _gcc_version():
