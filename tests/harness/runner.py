@@ -25,6 +25,8 @@ ALL_SKIPPED = 77  # The exit code, for SKIP_RETURN_CODE of ctest.
 # Dozens of nodes share the cores. With the default of 1, a node that waits a quarter of a second for its turn loses its
 # leaders, and after a second its clients. The simulators and warren-chaos test the default.
 TIMEOUT_FACTOR = 4
+# They also share the disk, and the default reserve takes 357 MiB for each. The tests of full disks use the default.
+DISK_RESERVE = 0
 
 
 def add_options(parser, jobs=None):
@@ -104,7 +106,7 @@ class _Batch:
     def _run(self):
         for stream in (sys.stdout, sys.stderr):
             os.dup2(self._output.fileno(), stream.fileno())
-        Node.timeout_factor = TIMEOUT_FACTOR
+        Node.timeout_factor, Node.disk_reserve = TIMEOUT_FACTOR, DISK_RESERVE
         with tempfile.TemporaryDirectory(prefix="warren-", ignore_cleanup_errors=True) as tempfile.tempdir:
             try:
                 unittest.TestSuite(self._tests).run(_Result(self._outcomes)).stopTestRun()

@@ -13,7 +13,9 @@ from tests.harness.waiting import TIMEOUT, await_that
 class Node(Broker):
     """A warrend. See Broker for the arguments. `metrics` opens `metrics_port`, and `peers` the `peer_address`."""
 
-    timeout_factor = None  # For nodes with peers, unless their settings have one. The runner of tests sets it.
+    # The runner of tests sets these two. The settings of a node take precedence.
+    timeout_factor = None  # For nodes with peers.
+    disk_reserve = None
 
     def __init__(self, name="node", settings=None, definitions=None, *, metrics=False, peers=False, **choices):
         self.command = [programs.path("warrend")]  # Tests may add words before and after the program.
@@ -21,7 +23,7 @@ class Node(Broker):
         super().__init__(name, settings, definitions, **choices)
         self.metrics_port = free_port() if metrics else None
         self.peer_address = f"127.0.0.1:{free_port()}" if peers else None
-        own = {"data_dir": self.data, "node_name": name}
+        own = {"data_dir": self.data, "node_name": name, "warren.storage.reserve": self.disk_reserve}
         if choices.get("as_installed"):
             self.command.append("--dev")
             own |= {"prometheus.tcp.port": 0, "management.tcp.port": 0}

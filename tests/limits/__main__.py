@@ -18,7 +18,8 @@ from tests.limits import disks, listeners, neighbours, quota_reports, quotas, sh
 BODY = b"x" * 100_000
 # Small segments, so that the log often starts a new one.
 SETTINGS = {"max_message_size": len(BODY), "warren.storage.segment_size": "8MiB",
-            "memory_monitor_interval": "100ms", "default_queue_type": "classic", "disk_free_limit.absolute": None}
+            "memory_monitor_interval": "100ms", "default_queue_type": "classic", "disk_free_limit.absolute": None,
+            "warren.storage.reserve": None}
 
 
 class WithNode(unittest.TestCase):
