@@ -3,10 +3,10 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
 
 #include "queue/command_codec.h"
+#include "tests/support/hex.h"
 
 namespace warren::queue {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 void ExpectBytes(const Command& command, const std::string& hex) {
   std::string bytes;
   EncodeCommand(command, &bytes);
-  const std::string expected = absl::HexStringToBytes(absl::StrReplaceAll(hex, {{" ", ""}}));
+  const std::string expected = warren::testing::FromHex(hex);
   EXPECT_EQ(absl::BytesToHexString(bytes), absl::BytesToHexString(expected));
   const absl::StatusOr<Command> decoded = DecodeCommand(expected);
   ASSERT_TRUE(decoded.ok()) << decoded.status();

@@ -5,13 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
 #include "amqp/wire.h"
+#include "base/text/hex.h"
 #include "base/text/text.h"
 #include "broker/messages/mqtt_envelope.h"
 
@@ -64,11 +63,11 @@ std::optional<std::string> KeyOfAddress(std::string_view address, std::string_vi
   if (!address.starts_with(prefix)) return std::nullopt;
   std::string key;
   for (size_t at = prefix.size(); at < address.size(); ++at) {
-    const std::string_view digits = address.substr(at + 1, 2);
-    const bool is_escape = address[at] == '%' && digits.size() == 2 &&
-                           std::ranges::all_of(digits, absl::ascii_isxdigit);
-    key += is_escape ? absl::HexStringToBytes(base::Text(digits)) : std::string(1, address[at]);
-    at += is_escape ? 2 : 0;
+    const std::optional<std::string> escaped = address[at] == '%' && at + 2 < address.size()
+                                                   ? base::DecodeHex(address.substr(at + 1, 2))
+                                                   : std::nullopt;
+    key += escaped ? escaped->front() : address[at];
+    at += escaped ? 2 : 0;
   }
   return key;
 }

@@ -9,6 +9,7 @@
 
 #include "base/rng.h"
 #include "replication/liveness/heartbeat.h"
+#include "tests/support/hex.h"
 #include "tests/support/status_matchers.h"
 
 namespace warren::replication {
@@ -41,8 +42,8 @@ std::string Encoded(const Heartbeat& beat) { return std::string(EncodeBeat(beat)
 
 // Decodes hexadecimal digits. Ignores blanks; "clock" stands for a clock that shows 1970.
 std::string FromHex(std::string_view digits) {
-  return absl::HexStringToBytes(absl::StrReplaceAll(absl::string_view(digits.data(), digits.size()),
-                                                    {{" ", ""}, {"clock", "0000000000000000"}}));
+  return warren::testing::FromHex(
+      absl::StrReplaceAll(std::string(digits), {{"clock", "0000000000000000"}}));
 }
 
 TEST(BeatCodecTest, BytesMatchTheFormat) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "absl/strings/escaping.h"
+#include "base/text/hex.h"
 
 namespace warren::testing {
 
@@ -12,7 +12,7 @@ namespace warren::testing {
 inline std::string FromHex(std::string_view hex) {
   std::string digits(hex);
   std::erase(digits, ' ');
-  return absl::HexStringToBytes(digits);
+  return base::DecodeHex(digits).value();
 }
 
 }  // namespace warren::testing

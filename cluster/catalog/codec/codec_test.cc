@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/testing/random_command.h"
+#include "tests/support/hex.h"
 
 namespace warren::cluster::testing {
 namespace {
@@ -59,11 +60,11 @@ TEST(CatalogCommandCodecTest, UnknownVersionsAreReported) {
   bytes[0] = 2;
   EXPECT_EQ(DecodeCommand(bytes).status().code(), absl::StatusCode::kUnimplemented);
   // An unknown kind of command: field 99.
-  EXPECT_EQ(DecodeCommand(absl::HexStringToBytes("019a0600")).status().code(),
+  EXPECT_EQ(DecodeCommand(warren::testing::FromHex("019a0600")).status().code(),
             absl::StatusCode::kUnimplemented);
   EXPECT_EQ(DecodeCommand("").status().code(), absl::StatusCode::kInvalidArgument);
   // A batch within a batch.
-  EXPECT_EQ(DecodeCommand(absl::HexStringToBytes("01d201050a03d20100")).status().code(),
+  EXPECT_EQ(DecodeCommand(warren::testing::FromHex("01d201050a03d20100")).status().code(),
             absl::StatusCode::kInvalidArgument);
 }
 

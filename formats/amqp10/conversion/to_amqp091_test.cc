@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
 
 #include "tests/support/hex.h"

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/text/hex.h"
 #include "base/text/text.h"
 #include "base/text/utf8.h"
 
@@ -230,10 +230,8 @@ class SqlParser {
     int64_t integer = 0;
     double number = 0;
     if (token.starts_with("0x")) {
-      const std::string_view digits = token.substr(2);
-      if (!digits.empty() && digits.size() % 2 == 0 &&
-          digits.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos)
-        return {.kind = Kind::kBinary, .text = absl::HexStringToBytes(base::Text(digits))};
+      if (const auto bytes = base::DecodeHex(token.substr(2)); bytes && !bytes->empty())
+        return {.kind = Kind::kBinary, .text = *bytes};
     } else if (absl::SimpleAtoi(base::Text(token), &integer)) {
       return {.constant = integer};
     } else if (absl::SimpleAtod(base::Text(token), &number)) {

@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
 
+#include "tests/support/hex.h"
 #include "tests/support/status_matchers.h"
 
 namespace warren::replication {
@@ -36,10 +37,10 @@ TEST(CallCipherTest, BothEndsOpenEachOthersMessages) {
 TEST(CallCipherTest, BytesMatchTheFormat) {
   const std::string proof =
       kChallenge + std::string(32, 'n') +
-      absl::HexStringToBytes("6d63e2a4e801ad2690a77f4f48ab36c4565985745d2f9acdfe278aa046f969b5");
+      warren::testing::FromHex("6d63e2a4e801ad2690a77f4f48ab36c4565985745d2f9acdfe278aa046f969b5");
   auto server = CallCipher::ForServer(kCarrot, kCall, proof);
   WARREN_ASSERT_OK(server);
-  const auto open = [&](const char* hex) { return server->Open(absl::HexStringToBytes(hex)); };
+  const auto open = [&](const char* hex) { return server->Open(warren::testing::FromHex(hex)); };
   const auto first = open("9833eebf12d70f45bd190748df1545a6a7dcb3");
   WARREN_ASSERT_OK(first);
   EXPECT_EQ(*first, "one");
