@@ -33,7 +33,8 @@ pkg_check_modules(LIBRABBITMQ REQUIRED IMPORTED_TARGET librabbitmq)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap lber)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
-pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+# gRPC uses the prefix RE2. Sharing it would repeat both searches in each run, which takes a minute on Debian 13.
+pkg_check_modules(LIBRE2 REQUIRED IMPORTED_TARGET re2)
 
 enable_testing()
 

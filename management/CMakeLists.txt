@@ -100,4 +100,4 @@ warren_test(
     routes/shovel_routes_test.cc
     routes/statistics_test.cc
     routes/traces_test.cc
-  DEPS warren::management warren::management_testing PkgConfig::RE2)
+  DEPS warren::management warren::management_testing PkgConfig::LIBRE2)

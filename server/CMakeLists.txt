@@ -102,7 +102,7 @@ warren_library(
     warren::server_config warren::server_discovery warren::server_logging warren::shovel warren::site_proto
     warren::transport_grpc
     warren::ui
-    OpenSSL::Crypto PkgConfig::RE2 absl::flat_hash_map absl::function_ref absl::status
+    OpenSSL::Crypto PkgConfig::LIBRE2 absl::flat_hash_map absl::function_ref absl::status
     absl::statusor absl::strings absl::synchronization absl::time fmt::fmt)
 
 warren_add_folders(admin cluster monitoring node)  # Their tests.

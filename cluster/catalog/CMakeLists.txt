@@ -37,7 +37,7 @@ warren_library(
   APART policy_keys.cc
   DEPS
     warren::amqp warren::base warren::proto warren::queue warren::raft warren::stream absl::btree absl::function_ref absl::status
-    absl::statusor absl::strings PkgConfig::PCRE2 PkgConfig::RE2)
+    absl::statusor absl::strings PkgConfig::PCRE2 PkgConfig::LIBRE2)
 
 # Only for tests.
 warren_library(
