@@ -15,11 +15,11 @@ import threading
 import time
 
 from chaos.hosts import amqp
-from chaos.hosts.everything import commands, disturbances, flows, judge, plan, promises  # noqa: F401; the first two add actions.
-from chaos.hosts.everything import revocations
+from chaos.hosts.everything import commands, disturbances, intrusion  # noqa: F401; they add actions.
+from chaos.hosts.everything import flows, judge, plan, promises, revocations
 from chaos.hosts.everything.applications import Applications
 from chaos.hosts.everything.history import History, clock
-from chaos.hosts.everything.installation import VHOST, Installation, Settings, ask
+from chaos.hosts.everything.installation import VHOST, Installation, Settings
 from chaos.hosts.everything.operator import ACTIONS, GaveUp, Operator
 from chaos.hosts.everything.recovery import Recovery
 from chaos.hosts.sites import await_that
@@ -101,8 +101,7 @@ class _Run:
             await asyncio.to_thread(set_quotas, "set_vhost_limits", flows.QUOTAS)
         await self._applications.start()
         installation.set_clocks(0)
-        await await_that(lambda: ask(installation.active.nodes, "federation_status", "status") == [{"status": "running"}],
-                         "the federation link runs", every=0.5)
+        await await_that(installation.federation_runs, "the federation link runs", every=0.5)
         await await_that(installation.active.is_redundant, "any one node may fail", every=0.5)
 
     async def _play_round(self, steps):

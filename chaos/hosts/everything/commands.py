@@ -137,7 +137,7 @@ def global_parameters(operator):
         """Sets the name again only if the link asks for that. If it wrongly does not, the round loses messages."""
         links = None
         for _ in range(60):
-            links = trying.ask("federation_status", "status", "error")
+            links = trying.installation.federation_links()
             if links and links[0]["status"] == "running":
                 return None
             if "a second upstream queue" in str(links):
@@ -262,7 +262,7 @@ _pause_link("upstream", flows.UPSTREAM)
 
 @action("command", "restart_federation_link")
 def restart_federation_link(operator):
-    for link in operator.ask("federation_status") or ():
+    for link in operator.installation.federation_links():
         operator.run("restart_federation_link", link["id"])
 
 

@@ -385,7 +385,7 @@ def vhost_is_deleted(operator):
     operator.undo("resume_upstream", flows.UPSTREAM)
     for _ in range(10):
         operator.sleep(1)
-        if operator.ask("federation_status", "status") == [{"status": "running"}]:
+        if operator.installation.federation_runs():
             in_transit.end()
             break
 

@@ -65,9 +65,13 @@ PERMISSIONS = ("set_permissions", ADMINISTRATOR, ".*", ".*", ".*")
 QUOTAS = json.dumps({"max-stored-bytes": 200 << 20, "max-memory-bytes": 200 << 20})
 
 
+def uri_of(remote):
+    return f"amqp://{ADMINISTRATOR}:{PASSWORD}@{remote.address}:5672/%2F"
+
+
 def definitions(remote):
     """Returns the commands that define what clients do not declare. `remote` is the node of the third cluster."""
-    uri = f"amqp://{ADMINISTRATOR}:{PASSWORD}@{remote.address}:5672/%2F"
+    uri = uri_of(remote)
     return [
         PERMISSIONS,
         ("set_policy", "both", "^both-", '{"standby-confirm": "both"}', "--apply-to", "queues"),

@@ -131,6 +131,13 @@ class Installation:
     def standby(self):
         return self.sites[self._active is self.sites[0]]
 
+    def federation_links(self, vhost=VHOST):
+        """Returns their rows; none if no node has answered."""
+        return [row for row in ask(self.active.nodes, "federation_status") or () if row["vhost"] == vhost]
+
+    def federation_runs(self):
+        return [row["status"] for row in self.federation_links()] == ["running"]
+
     def start_stopped_nodes(self):
         for node in self.nodes:
             if not node.runs():

@@ -41,6 +41,12 @@ def diagnose(node):
     return None
 
 
+def _is_usual(finding):
+    """The links in the vhost "/" are those of intrusion.py, which must not run."""
+    vhosts = {each.get("vhost") for each in (finding, *(finding.get("others") or ()))}
+    return finding["kind"] in _USUAL_FINDINGS or finding["kind"] == "dead_link" and vhosts == {"/"}
+
+
 def _passes(node, check):
     try:
         return node.is_awake() and node.api("GET", f"/health/checks/{check}").status == 200
@@ -62,7 +68,7 @@ class Watcher:
         nodes, history = self._installation.active.nodes, self._history
         findings = diagnose(nodes[0])
         shovels = ask(nodes, "shovel_status", "name", "state", "blocked_status") or ()
-        links = ask(nodes, "federation_status", "status")
+        federation_runs = self._installation.federation_runs()
         is_healthy = all(_passes(node, check) for node in nodes for check in _HEALTH_CHECKS)
         confirmed_at = {queue: history.last_confirms.get(queue, (0,))[0] for queue in FLOWS}
         of_site = {queue: at for queue, at in confirmed_at.items() if FLOWS[queue].link != "in"}
@@ -74,11 +80,11 @@ class Watcher:
             return {queue: history.arrived_at.get(queue, 0)} if confirmed_at[queue] > time.time() - 5 else {}
 
         for claim, holds, progress_at in (
-                (self._doctor, findings is not None and all(each["kind"] in _USUAL_FINDINGS for each in findings), of_site),
+                (self._doctor, findings is not None and all(map(_is_usual, findings)), of_site),
                 (self._checks, is_healthy, of_site),
                 (self._shovel, {"name": SHOVEL, "state": "running", "blocked_status": "running"} in shovels,
                  arrival("exports")),
-                (self._federation, links == [{"status": "running"}], arrival("news"))):
+                (self._federation, federation_runs, arrival("news"))):
             history.claims[claim.name] += bool(holds and progress_at)
             if text := claim.judge(holds and bool(progress_at), progress_at, time.time()):
                 history.problems["false_status"].append(text)
