@@ -120,9 +120,10 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
     const std::string* const vhost = VhostOf(step);
     const auto* const exchange = std::get_if<cluster::DeclareExchange>(&step);
     bool is_wanted = !choice.vhost || (vhost != nullptr && *vhost == *choice.vhost);
-    // The node only advises this parameter.
+    // The node only advises these two parameters.
     const auto* const global = std::get_if<cluster::PutGlobalParameter>(&step);
-    if (global != nullptr && global->parameter.name == cluster::kLinkIdParameter) is_wanted = true;
+    is_wanted |= global != nullptr && (global->parameter.name == cluster::kLinkIdParameter ||
+                                       global->parameter.name == cluster::kFederationNameParameter);
     if (global != nullptr && !is_wanted) is_wanted = IsPositionIn(*choice.vhost, global->parameter);
     if (global != nullptr && cluster::IsLoss(global->parameter.name)) is_wanted = false;
     if (choice.is_of_queues_only) {

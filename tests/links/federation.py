@@ -208,6 +208,23 @@ class PairTest(FederationTest):
         self.west.ctl("delete_vhost", "team")
         self.assertEqual(self.get(self.west.default_client).body, b"waits")
 
+    def test_the_restore_of_a_vhost_tells_how_to_get_the_upstream_backlog(self):
+        self.exchange(self.west.default_client)
+        self.queue(self.west.default_client, exchange="x")
+        self.west.federate("^x$", "exchanges")
+        self.await_links(self.west, 1)
+        backup = self.west.folder / "backup"
+        self.west.ctl("backup", backup)
+        self.west.stop()
+        self.east.default_client.publish("x", "k", b"waits")
+        new = self.start("new")
+        self.assertIn("""`warrenctl set_global_parameter internal_federation_name '"west"'`""",
+                      new.attempt("restore", backup, "--vhost", "/").stderr)
+        self.assertNotIn("internal_federation_name", new.ctl("list_global_parameters"))
+        new.ctl("set_global_parameter", "internal_federation_name", '"west"')
+        new.ctl("resume_upstream", "up")
+        self.assertEqual(self.get(new.default_client).body, b"waits")
+
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.default_client)
