@@ -111,20 +111,6 @@ void LimitToOwners(const broker::Topology& topology, Upstream* upstream) {
   upstream->ack_mode = cluster::LinkAckMode::kOnConfirm;  // A refused message must stay upstream.
 }
 
-// The name of an upstream queue ends with VHOST:EXCHANGE, as in RabbitMQ. Both can contain colons.
-// The result depends only on names of vhosts, so that no tenant can stop the link of another.
-bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
-  if (link.kind != Kind::kExchange) return false;
-  for (size_t at = link.object.find(':'); at != std::string::npos;
-       at = link.object.find(':', at + 1)) {
-    const std::string first = link.object.substr(0, at);
-    if (topology.FindVhost(link.vhost + ":" + first) != nullptr) return true;
-    if (first != link.vhost && topology.FindVhost(first) != nullptr && MayEndWithNameAlone(link))
-      return true;
-  }
-  return false;
-}
-
 // Otherwise a tenant could read the upstream queue of another one, or declare its own without
 // limits. A migration moves these queues too.
 bool ReadsObjectOfAnotherLink(const Upstream& upstream) {
@@ -435,9 +421,9 @@ std::vector<links::LinkSpec> FederationProvider::List(
     specs.push_back({.id = id, .source = {}, .destination = {}});  // It may still be defined.
   }
   known_ = std::move(known);
-  current_->Set(std::move(listing.links), platform_.former_names == nullptr
-                                              ? std::set<FormerNames::Key>()
-                                              : platform_.former_names->finished());
+  current_->Set(topology, std::move(listing.links),
+                platform_.former_names == nullptr ? std::set<FormerNames::Key>()
+                                                  : platform_.former_names->finished());
   std::sort(specs.begin(), specs.end(),
             [](const links::LinkSpec& a, const links::LinkSpec& b) { return a.id < b.id; });
   return specs;

@@ -35,6 +35,16 @@ bool ShareAnAddress(const FederationLink& a, const FederationLink& b) {
                              [&of_b](const std::string& each) { return of_b.contains(each); });
 }
 
+// Returns whether the name of the upstream queue ends with ":NAME" for one of the link's URIs.
+bool MayEndWithNameAlone(const FederationLink& link) {
+  if (link.upstream.object == link.object) return false;
+  for (size_t i = 0; i < link.upstream.uris.size(); ++i) {
+    const auto uri = amqp::ParseUri(link.upstream.uris[i].Reveal());
+    if (!uri.ok() || uri->vhost.value_or(link.vhost) == link.vhost) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) {
@@ -48,11 +58,14 @@ std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) 
   return name;
 }
 
-bool MayEndWithNameAlone(const FederationLink& link) {
-  if (link.upstream.object == link.object) return false;
-  for (size_t i = 0; i < link.upstream.uris.size(); ++i) {
-    const auto uri = amqp::ParseUri(link.upstream.uris[i].Reveal());
-    if (!uri.ok() || uri->vhost.value_or(link.vhost) == link.vhost) return true;
+bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
+  if (link.kind != Kind::kExchange) return false;
+  for (size_t at = link.object.find(':'); at != std::string::npos;
+       at = link.object.find(':', at + 1)) {
+    const std::string first = link.object.substr(0, at);
+    if (topology.FindVhost(link.vhost + ":" + first) != nullptr) return true;
+    if (first != link.vhost && topology.FindVhost(first) != nullptr && MayEndWithNameAlone(link))
+      return true;
   }
   return false;
 }
@@ -61,8 +74,10 @@ std::string UpstreamExchangeName(const std::string& queue, char suffix) {
   return absl::StrCat(queue, " ", std::string(1, suffix));
 }
 
-void CurrentLinks::Set(Links links, std::set<FormerNames::Key> retired) {
+void CurrentLinks::Set(std::shared_ptr<const broker::Topology> topology, Links links,
+                       std::set<FormerNames::Key> retired) {
   const absl::MutexLock lock(&mutex_);
+  topology_ = std::move(topology);
   links_ = std::move(links);
   retired_ = std::move(retired);
 }
@@ -70,6 +85,17 @@ void CurrentLinks::Set(Links links, std::set<FormerNames::Key> retired) {
 bool CurrentLinks::IsRetired(const FormerNames::Key& key) const {
   const absl::MutexLock lock(&mutex_);
   return retired_.contains(key);
+}
+
+bool CurrentLinks::HasRival(const Origin& origin, const FederationLink& link) const {
+  const std::string queue = UpstreamQueueName(origin, link);
+  const absl::MutexLock lock(&mutex_);
+  for (const auto& each : links_) {
+    if (each->kind == Kind::kExchange && each->vhost != link.vhost &&
+        UpstreamQueueName(origin, *each) == queue && !MayShareUpstreamQueue(*topology_, *each))
+      return true;
+  }
+  return false;
 }
 
 CurrentLinks::Links CurrentLinks::NamesakesOf(const FederationLink& link) const {
@@ -135,6 +161,8 @@ void UpstreamRemoval::Leave() {
 
 // Deleting an object that does not exist succeeds.
 void UpstreamRemoval::Delete() {
+  // The removal can be late, and vhosts may have been added or deleted since.
+  if (current_ != nullptr && current_->HasRival(OriginOf(*run_, *link_), *link_)) return Leave();
   Channel& channel = channels_->commands();
   channel.DeleteExchange(UpstreamExchangeName(queue_, 'A'), {}, nullptr);
   channel.DeleteExchange(UpstreamExchangeName(queue_, 'B'), {}, nullptr);

@@ -9,6 +9,7 @@
 
 #include "absl/synchronization/mutex.h"
 
+#include "broker/topology/topology.h"
 #include "federation/former_names.h"
 #include "federation/link_channels.h"
 #include "federation/link_data.h"
@@ -20,8 +21,10 @@ namespace warren::federation {
 // "federation: EXCHANGE -> CLUSTER", with ":VHOST:NAME" of the local exchange at the end if the
 // vhosts differ, or ":NAME" if only the names differ.
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link);
-// Returns whether that name ends with ":NAME" for one of the link's URIs.
-bool MayEndWithNameAlone(const FederationLink& link);
+// Returns whether a link of another vhost could have the same name, since VHOST and NAME can
+// contain colons. The result depends only on names of vhosts, so that no tenant can stop another's
+// link.
+bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link);
 // `suffix`: 'A' or 'B'.
 std::string UpstreamExchangeName(const std::string& queue, char suffix);
 
@@ -30,16 +33,20 @@ std::string UpstreamExchangeName(const std::string& queue, char suffix);
 class CurrentLinks {
  public:
   using Links = std::vector<std::shared_ptr<const FederationLink>>;
-  void Set(Links links, std::set<FormerNames::Key> retired);
+  void Set(std::shared_ptr<const broker::Topology> topology, Links links,
+           std::set<FormerNames::Key> retired);
   // Returns the links that differ from `link` only in their upstreams.
   Links NamesakesOf(const FederationLink& link) const;
   // Returns the federation name that `link` has now; empty if it is no longer defined.
   std::string PresentNameOf(const FederationLink& link) const;
   // Returns whether some node has retired the queue that a link had under a former name.
   bool IsRetired(const FormerNames::Key& key) const;
+  // Returns whether a link of another vhost would use the same queue at `origin`, and may run.
+  bool HasRival(const Origin& origin, const FederationLink& link) const;
 
  private:
   mutable absl::Mutex mutex_;
+  std::shared_ptr<const broker::Topology> topology_ ABSL_GUARDED_BY(mutex_);
   Links links_ ABSL_GUARDED_BY(mutex_);
   std::set<FormerNames::Key> retired_ ABSL_GUARDED_BY(mutex_);
 };
