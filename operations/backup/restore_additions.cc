@@ -362,10 +362,12 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
     has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
   }
   bool has_own_links = false;
+  bool has_own_upstreams = false;
   for (const auto& [vhost, content] : state.vhosts()) {
     for (const auto& [key, each] : content.parameters) {
-      has_own_links |=
-          DefinesLinks(*each) && !restored.contains({vhost, each->component, each->name});
+      if (!DefinesLinks(*each) || restored.contains({vhost, each->component, each->name})) continue;
+      has_own_links = true;
+      has_own_upstreams |= each->component == cluster::kUpstreamComponent;
     }
   }
   const auto command = [](const char* parameter, const std::string& value) {
@@ -374,13 +376,16 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
                         "'`");
   };
   std::vector<std::string> advice;
+  // The name and the id apply to all links, so those of this cluster could lose their backlog.
   if (name && has_upstreams) {
-    advice.push_back(
-        absl::StrCat("the exchange links of the backup have upstream queues with the cluster name ",
-                     *name, command(cluster::kFederationNameParameter, *name)));
+    advice.push_back(absl::StrCat(
+        "the exchange links of the backup have upstream queues with the cluster name ", *name,
+        has_own_upstreams ? ". This cluster has upstreams of its own, so keep its name. If those "
+                            "queues still exist and their cluster is gone, move their messages "
+                            "with a shovel, and delete them"
+                          : command(cluster::kFederationNameParameter, *name)));
   }
   if (!id || restored.empty()) return advice;
-  // The id applies to all links, so those of this cluster would lose their positions.
   advice.push_back(
       absl::StrCat("links of the backup that read a stream or an exchange have their backlog under "
                    "the cluster id ",

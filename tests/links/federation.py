@@ -262,6 +262,15 @@ class PairTest(FederationTest):
         new.ctl("resume_upstream", "up")
         self.assertEqual(self.get(new.default_client).body, b"waits")
 
+    def test_a_restore_does_not_advise_a_name_that_other_upstreams_would_get_too(self):
+        backup = self.west.folder / "backup"
+        self.west.ctl("backup", backup)
+        new = self.start("new")
+        new.set_upstream("own", self.east.uri)
+        warning = new.attempt("restore", backup).stderr
+        self.assertIn("This cluster has upstreams of its own", warning)
+        self.assertNotIn("internal_federation_name", warning)
+
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.default_client)
