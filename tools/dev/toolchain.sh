@@ -57,6 +57,7 @@ make_default_compiler() {
   local runtime name
   runtime=$(echo "$1"/lib/gcc/*/16.*)
   sed -i "s|-rpath $1/lib\b|-rpath $runtime|" "$runtime/specs"
+  rm -rf "$1/x86_64-conda-linux-gnu/sysroot" # clang uses this linker too, which would look for libraries only there.
   printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$1/bin/x86_64-conda-linux-gnu-g++" >"$1/g++"
   chmod 755 "$1/g++"
   for name in g++ c++; do ln -sb "$1/g++" "/usr/local/bin/$name"; done
