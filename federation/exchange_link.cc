@@ -112,6 +112,10 @@ void ExchangeLink::StartTransfer() {
 
 // A queue with a consumer belongs to another cluster that has the old name.
 void ExchangeLink::Retire() {
+  if (retirement_->current != nullptr && retirement_->current->HasRival(origin_, *data_)) {
+    return channels_->Fail(absl::StrCat("cannot retire the upstream queue '", queue_, "'"),
+                           absl::FailedPreconditionError("it could belong to another vhost"));
+  }
   channels_->ProbeQueue(queue_, [this](bool exists) {
     if (!exists) return StopRouting([this] { run_->Finish(); });
     QueueSpec spec(queue_);

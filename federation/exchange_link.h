@@ -47,7 +47,8 @@ class ExchangeLink final : public links::LinkLogic {
   // For a link with a former name of the cluster: it removes the bindings, moves the messages that
   // wait, and deletes the queue.
   struct Retirement {
-    std::string new_name;  // Empty if the link has been deleted.
+    std::string new_name;                           // Empty if the link has been deleted.
+    std::shared_ptr<const CurrentLinks> current{};  // May be null.
   };
   ExchangeLink(std::shared_ptr<const ExchangeLinkData> data,
                std::shared_ptr<UpstreamFeatures> features);

@@ -189,7 +189,8 @@ std::shared_ptr<const links::LinkSpec> RetirementOf(
   links::LinkSpec retirement = *CleanupUnlessRetired(link, current, [current](const auto& data) {
     const auto former = std::static_pointer_cast<const ExchangeLinkData>(data);
     return std::make_unique<ExchangeLink>(
-        former, ExchangeLink::Retirement{.new_name = current->PresentNameOf(*former)});
+        former,
+        ExchangeLink::Retirement{.new_name = current->PresentNameOf(*former), .current = current});
   });
   retirement.retirement = std::move(earlier);
   return std::make_shared<const links::LinkSpec>(std::move(retirement));

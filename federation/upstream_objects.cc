@@ -35,27 +35,28 @@ bool ShareAnAddress(const FederationLink& a, const FederationLink& b) {
                              [&of_b](const std::string& each) { return of_b.contains(each); });
 }
 
-// Returns whether the name of the upstream queue ends with ":NAME" for one of the link's URIs.
-bool MayEndWithNameAlone(const FederationLink& link) {
-  if (link.upstream.object == link.object) return false;
+bool MayConnectTo(const FederationLink& link, const std::string& vhost) {
   for (size_t i = 0; i < link.upstream.uris.size(); ++i) {
     const auto uri = amqp::ParseUri(link.upstream.uris[i].Reveal());
-    if (!uri.ok() || uri->vhost.value_or(link.vhost) == link.vhost) return true;
+    if (!uri.ok() || uri->vhost.value_or(link.vhost) == vhost) return true;
   }
   return false;
+}
+
+bool MayEndWithNameAlone(const FederationLink& link) {
+  return link.upstream.object != link.object && MayConnectTo(link, link.vhost);
+}
+
+std::string EndOfQueueName(const Origin& origin, const FederationLink& link) {
+  if (origin.vhost != link.vhost) return absl::StrCat(":", link.vhost, ":", link.object);
+  return link.upstream.object == link.object ? "" : absl::StrCat(":", link.object);
 }
 
 }  // namespace
 
 std::string UpstreamQueueName(const Origin& origin, const FederationLink& link) {
-  std::string name =
-      absl::StrCat("federation: ", link.upstream.object, " -> ", link.federation_name);
-  if (origin.vhost != link.vhost) {
-    absl::StrAppend(&name, ":", link.vhost, ":", link.object);
-  } else if (link.upstream.object != link.object) {
-    absl::StrAppend(&name, ":", link.object);
-  }
-  return name;
+  return absl::StrCat("federation: ", link.upstream.object, " -> ", link.federation_name,
+                      EndOfQueueName(origin, link));
 }
 
 bool MayShareUpstreamQueue(const broker::Topology& topology, const FederationLink& link) {
@@ -88,11 +89,12 @@ bool CurrentLinks::IsRetired(const FormerNames::Key& key) const {
 }
 
 bool CurrentLinks::HasRival(const Origin& origin, const FederationLink& link) const {
-  const std::string queue = UpstreamQueueName(origin, link);
+  const std::string end = EndOfQueueName(origin, link);
   const absl::MutexLock lock(&mutex_);
   for (const auto& each : links_) {
-    if (each->kind == Kind::kExchange && each->vhost != link.vhost &&
-        UpstreamQueueName(origin, *each) == queue && !MayShareUpstreamQueue(*topology_, *each))
+    if (each->kind != Kind::kExchange || each->vhost == link.vhost) continue;
+    if (each->upstream.object == link.upstream.object && EndOfQueueName(origin, *each) == end &&
+        MayConnectTo(*each, origin.vhost) && !MayShareUpstreamQueue(*topology_, *each))
       return true;
   }
   return false;

@@ -41,7 +41,8 @@ class CurrentLinks {
   std::string PresentNameOf(const FederationLink& link) const;
   // Returns whether some node has retired the queue that a link had under a former name.
   bool IsRetired(const FormerNames::Key& key) const;
-  // Returns whether a link of another vhost would use the same queue at `origin`, and may run.
+  // Returns whether a link of another vhost may run, and would have the same queue at `origin`
+  // under any one name of the cluster.
   bool HasRival(const Origin& origin, const FederationLink& link) const;
 
  private:

@@ -3,6 +3,10 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME federation
     COMMAND Python3::Interpreter -m tests.links.federation --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME colliding_names
+    COMMAND Python3::Interpreter -m tests.links.colliding_names --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(colliding_names PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME shovels
     COMMAND Python3::Interpreter -m tests.links.shovels --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -208,43 +208,6 @@ class PairTest(FederationTest):
         self.west.ctl("delete_vhost", "team")
         self.assertEqual(self.get(self.west.default_client).body, b"waits")
 
-    def check_late_removal(self, old, new, change_vhosts):
-        """`old` and `new` are a vhost and an exchange. Their links have the same upstream queue."""
-        def link(vhost, exchange, uri):
-            client = self.west.client(vhost=vhost)
-            self.exchange(client, exchange)
-            self.queue(client, exchange=exchange)
-            self.west.set_upstream("up", uri + "/%2F", vhost, exchange="x")
-            self.west.federate(f"^{exchange}$", "exchanges", vhost=vhost)
-            self.await_links(self.west, 1)
-            return client
-
-        self.east.ctl("add_user", "link", "secret")
-        self.east.ctl("set_permissions", "link", ".*", ".*", ".*")
-        link(*old, f"amqp://link:secret@127.0.0.1:{self.east.port}")
-        self.east.ctl("change_password", "link", "other")
-        self.west.ctl("clear_policy", "-p", old[0], "federate")
-        change_vhosts()
-        client = link(*new, self.east.uri)
-        self.west.ctl("pause_upstream", "-p", new[0], "up")
-        await_that(lambda: not self.east.rows("list_consumers"), "the link is paused")
-        self.east.default_client.publish("x", "k", b"waits")
-        self.east.ctl("change_password", "link", "secret")
-        await_that(lambda: "link.queue_left" in self.west.log() or not self.east.rows("list_queues"), "the removal has ended")
-        self.west.ctl("resume_upstream", "-p", new[0], "up")
-        self.assertEqual(self.get(client).body, b"waits")
-
-    def add_team(self):
-        self.west.ctl("add_vhost", "team")
-        self.west.ctl("set_permissions", "-p", "team", ADMIN[0], ".*", ".*", ".*")
-
-    def test_a_late_removal_leaves_the_upstream_queue_of_a_new_vhost(self):
-        self.check_late_removal(("/", "team:y"), ("team", "y"), self.add_team)
-
-    def test_a_late_removal_of_a_deleted_vhost_leaves_the_upstream_queue_of_another(self):
-        self.add_team()
-        self.check_late_removal(("team", "y"), ("/", "team:y"), lambda: self.west.ctl("delete_vhost", "team"))
-
     def test_the_restore_of_a_vhost_tells_how_to_get_the_upstream_backlog(self):
         self.exchange(self.west.default_client)
         self.queue(self.west.default_client, exchange="x")
