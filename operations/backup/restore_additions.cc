@@ -362,12 +362,12 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
     has_upstreams = has_upstreams || put->parameter.component == cluster::kUpstreamComponent;
   }
   bool has_own_links = false;
-  bool has_own_upstreams = false;
+  bool had_upstreams = false;
   for (const auto& [vhost, content] : state.vhosts()) {
     for (const auto& [key, each] : content.parameters) {
-      if (!DefinesLinks(*each) || restored.contains({vhost, each->component, each->name})) continue;
-      has_own_links = true;
-      has_own_upstreams |= each->component == cluster::kUpstreamComponent;
+      has_own_links |=
+          DefinesLinks(*each) && !restored.contains({vhost, each->component, each->name});
+      had_upstreams |= each->component == cluster::kUpstreamComponent;
     }
   }
   const auto command = [](const char* parameter, const std::string& value) {
@@ -380,10 +380,11 @@ std::vector<std::string> AdviseOnLinks(const cluster::State& state,
   if (name && has_upstreams) {
     advice.push_back(absl::StrCat(
         "the exchange links of the backup have upstream queues with the cluster name ", *name,
-        has_own_upstreams ? ". This cluster has upstreams of its own, so keep its name. If those "
-                            "queues still exist and their cluster is gone, move their messages "
-                            "with a shovel, and delete them"
-                          : command(cluster::kFederationNameParameter, *name)));
+        command(cluster::kFederationNameParameter, *name),
+        had_upstreams ? ". But this cluster already had upstreams. Unless all its federated "
+                        "exchanges come from this backup, do this instead: resume the links, and "
+                        "when they run, empty the old queues with a shovel and delete them"
+                      : ""));
   }
   if (!id || restored.empty()) return advice;
   advice.push_back(

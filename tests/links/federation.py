@@ -218,21 +218,19 @@ class PairTest(FederationTest):
         self.west.stop()
         self.east.default_client.publish("x", "k", b"waits")
         new = self.start("new")
-        self.assertIn("""`warrenctl set_global_parameter internal_federation_name '"west"'`""",
+        self.assertIn("""`warrenctl set_global_parameter internal_federation_name '"west"'`\n""",
                       new.attempt("restore", backup, "--vhost", "/").stderr)
         self.assertNotIn("internal_federation_name", new.ctl("list_global_parameters"))
         new.ctl("set_global_parameter", "internal_federation_name", '"west"')
         new.ctl("resume_upstream", "up")
         self.assertEqual(self.get(new.default_client).body, b"waits")
 
-    def test_a_restore_does_not_advise_a_name_that_other_upstreams_would_get_too(self):
+    def test_a_restore_warns_of_a_name_that_other_links_would_get_too(self):
         backup = self.west.folder / "backup"
         self.west.ctl("backup", backup)
         new = self.start("new")
-        new.set_upstream("own", self.east.uri)
-        warning = new.attempt("restore", backup).stderr
-        self.assertIn("This cluster has upstreams of its own", warning)
-        self.assertNotIn("internal_federation_name", warning)
+        new.set_upstream("up", self.east.uri)  # The backup has one with the same name.
+        self.assertRegex(new.attempt("restore", backup).stderr, "already had upstreams.*resume the links, and when they run")
 
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
