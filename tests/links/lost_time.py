@@ -257,6 +257,7 @@ class AfterLossTest(ShovelTest):
         self.start("s", stream="other")
         self.send("other", b"lost")
         self.start("s")
+        self.pause("s")  # Otherwise it may declare the queue again, and the restore has nothing to add.
         self.home.ctl("delete_queue", "s")
         self.home.ctl("restore", self.home.folder / "backup", "--append")
         self.start("s", stream="other")
