@@ -66,6 +66,8 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ would guess that a virtual call goes to a class from the precompiled headers, whose library may not be linked.
   add_compile_options(-fno-devirtualize-speculatively)
+  # A false alarm for Asio's coroutines, when g++ inlines their operator new but not their operator delete.
+  add_compile_options(-Wno-mismatched-new-delete)
 endif()
 if(WARREN_WERROR)
   add_compile_options(-Werror)
