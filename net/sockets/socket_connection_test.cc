@@ -196,8 +196,10 @@ TEST(SocketConnectionTest, EachStepOfTheLastInputHasItsOwnTime) {
     const auto is_waiting = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(world.mutex) {
       return world.peers_gone > 0 && world.hushed > step;
     };
-    world.mutex.LockWhen(absl::Condition(&is_waiting));
-    world.mutex.Unlock();
+    {
+      const absl::MutexLock lock(&world.mutex);
+      world.mutex.Await(absl::Condition(&is_waiting));
+    }
     server.thread(0).Do([&] { server.SkipSeconds(4); });
     for (int turn = 0; turn < 2; ++turn) server.thread(0).Do([] {});
     const absl::MutexLock lock(&world.mutex);
