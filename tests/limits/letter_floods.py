@@ -5,10 +5,10 @@ import time
 import unittest
 
 from tests.harness import runner
-from tests.harness.waiting import TIMEOUT
 from tests.harness.warren import Node
 
 RING = {"x-dead-letter-exchange": "amq.fanout", "x-max-length": 0}
+LOGIN_AND_CONFIRM_SECONDS = 4  # For several round trips. SECURITY.md admits about a second for one turn of a tenant.
 
 
 class FloodTest(unittest.TestCase):
@@ -30,10 +30,10 @@ class FloodTest(unittest.TestCase):
         node = self.enterContext(Node(settings={"shards": 1}))
         node.client().ask("queue.declare", {"queue": "quiet", "durable": True})
         self.flood(node, 990)
-        deadline = time.monotonic() + TIMEOUT
         for count in range(300):
+            begun = time.monotonic()
             node.client().publish_confirmed("quiet", [b"order"])
-            self.assertLess(time.monotonic(), deadline, f"only {count} messages were confirmed")
+            self.assertLess(time.monotonic() - begun, LOGIN_AND_CONFIRM_SECONDS, f"after {count} confirmed messages")
 
     def test_copies_on_their_way_raise_no_alarm(self):
         node = self.enterContext(Node(settings={"shards": 4, "vm_memory_high_watermark.absolute": "450MB"}))
