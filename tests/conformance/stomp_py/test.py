@@ -12,6 +12,7 @@ import stomp
 from tests.conformance import checks, stomp_checks
 from tests.conformance.checks import Skip, check, expect
 from tests.conformance.stomp_checks import LOGIN, Frame, setting
+from tests.harness import programs
 from tests.harness.ports import free_port
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
@@ -84,6 +85,7 @@ def is_open(port):
 def own_node():
     """Returns a node whose plugins are not enabled, and its ports for STOMP and WebSocket."""
     once()
+    programs.use(setting("WARREN_BIN"))
     ports = free_port(), free_port()
     return Node(settings={"stomp.listeners.tcp.1": f"127.0.0.1:{ports[0]}",
                           "web_stomp.tcp.listener": f"127.0.0.1:{ports[1]}"}), ports
