@@ -131,7 +131,9 @@ class Node(Member):
         if self._machine.faulty_disk:
             preloaded.append("warren-disk-faults.so")
         if preloaded:
-            machine += ["env", "LD_PRELOAD=" + ":".join(map(self._library, preloaded)),
+            # Otherwise the allocator of AddressSanitizer reads the preloaded clock, whose first use calls that allocator.
+            sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":allocator_release_to_os_interval_ms=-1"
+            machine += ["env", "LD_PRELOAD=" + ":".join(map(self._library, preloaded)), f"ASAN_OPTIONS={sanitizer}",
                         f"CHAOS_WALL_CLOCK={self._clock}", f"CHAOS_DISK={self._disk}",
                         f"CHAOS_DISK_DATA={self._data.resolve()}"]
         with open(self._log, "ab") as log:

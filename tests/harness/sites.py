@@ -15,7 +15,7 @@ SECRET = "the-secret-of-two-sites-in-a-test"
 
 def clock_environment(node):
     """Returns the variables that give a program the wall clock of the node; see Site.use_clock()."""
-    return {"LD_PRELOAD": programs.path("warren-wall-clock.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
+    return {"LD_PRELOAD": programs.path("warren-wall-clock.so"), "ASAN_OPTIONS": "allocator_release_to_os_interval_ms=-1",
             "CHAOS_WALL_CLOCK": str(node.folder / "wall-clock")}
 
 

@@ -328,7 +328,8 @@ class OneNode(MqttTest):
         with_mqtt(node := Node())
         clock = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "clock"
         clock.write_bytes(struct.pack("=q", 0))
-        node.command[:0] = ["env", f"LD_PRELOAD={programs.path('warren-wall-clock.so')}", "ASAN_OPTIONS=verify_asan_link_order=0",
+        node.command[:0] = ["env", f"LD_PRELOAD={programs.path('warren-wall-clock.so')}",
+                            "ASAN_OPTIONS=allocator_release_to_os_interval_ms=-1",
                             f"CHAOS_WALL_CLOCK={clock}"]
         self.connect(self.enterContext(node)).publish("t", b"kept", retain=True, expiry=3600)
         with clock.open("r+b") as file:
