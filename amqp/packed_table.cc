@@ -4,26 +4,21 @@
 #include <string>
 #include <utility>
 
-#include "amqp/wire.h"
-
 namespace warren::amqp {
 
 PackedTable::PackedTable(const Table& table)
     : bytes_(table.empty() ? base::Bytes() : base::Bytes::Copy(EncodeTable(table))) {}
 
-std::optional<std::string_view> PackedTable::FindText(std::string_view wanted) const {
-  std::optional<std::string_view> text;
-  view().ForEach([&](std::string_view name, char tag, std::string_view value) {
-    if (name != wanted) return true;
-    if (tag == 'S') text = WireReader(value).LongString();
-    return false;
-  });
-  return text;
+std::optional<PackedTable> PackedTable::Copy(TableView table) {
+  if (!table.IsValid()) return std::nullopt;
+  PackedTable copy;
+  if (!table.empty()) copy.bytes_ = base::Bytes::Copy(table.bytes());
+  return copy;
 }
 
 Table PackedTable::Unpack() const {
   absl::StatusOr<Table> table = view().Decode();
-  // Always succeeds, because the table was encoded here.
+  // Always succeeds, because the table was encoded or validated here.
   return table.ok() ? *std::move(table) : Table();
 }
 

@@ -23,6 +23,9 @@ class PackedTable {
   // Truncates or omits fields that cannot be encoded: see Encodable().
   PackedTable(const Table& table);  // NOLINT(google-explicit-constructor): passed as an argument.
   PackedTable(std::initializer_list<Table::Field> fields) : PackedTable(Table(fields)) {}
+  // Copies the bytes without decoding them, so a name may occur twice; its first value counts.
+  // Returns nullopt unless table.IsValid().
+  static std::optional<PackedTable> Copy(TableView table);
 
   bool empty() const { return bytes_.empty(); }
   std::string_view bytes() const { return bytes_.view(); }
@@ -30,7 +33,9 @@ class PackedTable {
 
   std::optional<Value> Find(std::string_view name) const { return view().Find(name); }
   // Returns the value of a string field. Valid as long as this table or a copy of it exists.
-  std::optional<std::string_view> FindText(std::string_view name) const;
+  std::optional<std::string_view> FindText(std::string_view name) const {
+    return view().FindText(name);
+  }
   Table Unpack() const;
   // Returns a table with the same fields, sorted by name.
   PackedTable Sorted() const;

@@ -21,6 +21,30 @@ TEST(PackedTableTest, HasTheFieldsOfTheTable) {
   EXPECT_EQ(PackedTable().Unpack(), Table());
 }
 
+TEST(PackedTableTest, CopyUsesTheFirstValueOfARepeatedName) {
+  const std::string bytes = EncodeTable({{"a", "first"}, {"b", 1}, {"a", "second"}});
+  const PackedTable copy = PackedTable::Copy(TableView(bytes)).value();
+  EXPECT_EQ(copy.FindText("a"), "first");
+  EXPECT_EQ(copy.Unpack(), (Table{{"a", "first"}, {"b", 1}}));
+  EXPECT_EQ(copy.Sorted().Unpack(), copy.Unpack());
+}
+
+TEST(PackedTableTest, CopyRefusesAMalformedTable) {
+  const std::string bytes = EncodeTable({{"a", "text"}}) + "\1b?";
+  EXPECT_FALSE(PackedTable::Copy(TableView(bytes)).has_value());
+  EXPECT_TRUE(PackedTable::Copy(TableView()).value().empty());
+}
+
+TEST(PackedTableTest, ItsViewFindsOnlyValuesOfTheRequestedType) {
+  const PackedTable packed = {{"table", Table{{"yes", true}, {"no", false}, {"one", 1}}},
+                              {"text", "yes"}};
+  const TableView inner = packed.view().FindTable("table");
+  EXPECT_TRUE(inner.IsTrue("yes"));
+  for (const char* name : {"no", "one", "missing"}) EXPECT_FALSE(inner.IsTrue(name)) << name;
+  EXPECT_TRUE(packed.view().FindTable("text").empty());
+  EXPECT_TRUE(packed.view().FindTable("missing").empty());
+}
+
 TEST(PackedTableTest, SortedIsTheSameForTheSameFieldsInAnyOrder) {
   const PackedTable one = {{"b", 1}, {"", 2}, {"a", "text"}};
   const PackedTable other = {{"a", "text"}, {"b", 1}, {"", 2}};

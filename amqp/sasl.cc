@@ -31,18 +31,16 @@ std::string EncodePlain(const Credentials& credentials) {
 }
 
 absl::StatusOr<Credentials> ParseAmqplain(std::string_view response) {
-  absl::StatusOr<Table> table = TableView(response).Decode();
-  if (!table.ok()) return absl::InvalidArgumentError("AMQPLAIN: the response is not a field table");
-  const auto text = [&table](std::string_view name) -> const std::string* {
-    const Value* value = table->Find(name);
-    return value == nullptr ? nullptr : value->AsString();
-  };
-  const std::string* login = text("LOGIN");
-  const std::string* password = text("PASSWORD");
-  if (login == nullptr || password == nullptr) {
+  const TableView table(response);
+  if (!table.IsValid())
+    return absl::InvalidArgumentError("AMQPLAIN: the response is not a field table");
+  const std::optional<std::string_view> login = table.FindText("LOGIN");
+  const std::optional<std::string_view> password = table.FindText("PASSWORD");
+  if (!login || !password) {
     return absl::InvalidArgumentError("AMQPLAIN: LOGIN or PASSWORD is missing or not a string");
   }
-  return Credentials{.username = *login, .password = base::Secret(*password)};
+  return Credentials{.username = std::string(*login),
+                     .password = base::Secret(std::string(*password))};
 }
 
 std::string EncodeAmqplain(const Credentials& credentials) {

@@ -310,11 +310,22 @@ bool IsValidAt(int depth, bool has_names, size_t values_max, std::string_view by
   return true;
 }
 
+// Returns the encoded value of the first field with this name, if that has this tag.
+std::optional<std::string_view> FindEncoded(TableView table, std::string_view wanted,
+                                            char wanted_tag) {
+  std::optional<std::string_view> found;
+  table.ForEach([&](std::string_view name, char tag, std::string_view raw) {
+    if (name != wanted) return true;
+    if (tag == wanted_tag) found = raw;
+    return false;
+  });
+  return found;
+}
+
 }  // namespace
 
-// If a name occurs more than once, its first field gets the last value, and the other fields are
-// removed. Names are sorted instead of being searched one by one, because a client can send
-// thousands of such fields before it has logged in.
+// If a name occurs more than once, only its first field is kept. Names are sorted instead of being
+// searched one by one, because a client can send thousands of fields.
 Table Table::FromFields(std::vector<Field> fields) {
   std::vector<Field*> by_name;
   by_name.reserve(fields.size());
@@ -367,6 +378,22 @@ bool TableView::Has(std::string_view wanted) const {
     return !found;
   });
   return found;
+}
+
+std::optional<std::string_view> TableView::FindText(std::string_view name) const {
+  return FindEncoded(*this, name, 'S').transform([](std::string_view raw) {
+    return WireReader(raw).LongString();
+  });
+}
+
+TableView TableView::FindTable(std::string_view name) const {
+  const std::optional<std::string_view> raw = FindEncoded(*this, name, 'F');
+  return raw ? TableView(WireReader(*raw).LongString()) : TableView();
+}
+
+bool TableView::IsTrue(std::string_view name) const {
+  const std::optional<std::string_view> raw = FindEncoded(*this, name, 't');
+  return raw && raw->front() != 0;
 }
 
 // ---- Encoding -----------------------------------------------------------------------------------

@@ -126,6 +126,10 @@ class TableView {
   // Allocates memory only for the value.
   std::optional<Value> Find(std::string_view name) const;
   bool Has(std::string_view name) const;
+  // These three find the same field as Find(), but decode no value of another type.
+  std::optional<std::string_view> FindText(std::string_view name) const;
+  TableView FindTable(std::string_view name) const;  // Empty if there is none.
+  bool IsTrue(std::string_view name) const;
   // Calls visit(name, tag, raw bytes of the value) for each field until it returns false. Returns
   // false if the top level is malformed.
   template <typename Visit>

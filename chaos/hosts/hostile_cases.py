@@ -5,7 +5,7 @@ import itertools
 import socket
 import time
 
-from chaos.hosts import http2
+from chaos.hosts import http2, stream_protocol
 from chaos.hosts.nodes import Machine
 from chaos.hosts.stage import Failed, case
 from chaos.hosts.witness import TROUBLE, ask, publish
@@ -255,6 +255,24 @@ def costly_greetings(stage):
             for _ in range(200):
                 with socket.create_connection((first.address, 5672), 2) as connection:
                     connection.sendall(greeting)
+
+    with stage.others_are_served():
+        _again_and_again(5, attack)
+
+
+@case(nodes=3, settings={stream_protocol.PLUGIN: "true"})
+def costly_stream_greetings(stage):
+    """Clients of the stream protocol that have not logged in send 1,100 properties, again and again."""
+    greetings = 20 * stream_protocol.greeting({f"{number:03x}": "" for number in range(1100)})
+
+    def attack():
+        with contextlib.ExitStack() as stack:
+            address = (stage.cluster[0].address, stream_protocol.PORT)
+            crowd = [stack.enter_context(socket.create_connection(address, 5)) for _ in range(300)]
+            for connection in crowd:
+                connection.sendall(greetings)
+            for connection in crowd:
+                connection.recv(1)
 
     with stage.others_are_served():
         _again_and_again(5, attack)

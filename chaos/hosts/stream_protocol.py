@@ -35,6 +35,12 @@ def _map(pairs):
     return _SIZE.pack(len(pairs)) + b"".join(_string(name) + _string(str(value)) for name, value in pairs.items())
 
 
+def greeting(properties):
+    """Returns the frame that a client sends first."""
+    fields = _SIZE.pack(0) + _map(properties)  # After a correlation id.
+    return _HEAD.pack(4 + len(fields), _PEER_PROPERTIES, 1) + fields
+
+
 class _Fields:
     """Reads the fields of a response in order."""
 

@@ -115,10 +115,7 @@ void Connection::OnBlocked(std::string_view reason) {
 }
 
 bool Connection::Can(std::string_view capability) const {
-  const std::optional<amqp::Value> all = client_properties_.Find("capabilities");
-  const amqp::Table* table = all ? all->AsTable() : nullptr;
-  const amqp::Value* one = table == nullptr ? nullptr : table->Find(capability);
-  return one != nullptr && one->AsBool().value_or(false);
+  return client_properties_.view().FindTable("capabilities").IsTrue(capability);
 }
 
 ConnectionRow Connection::Describe() const {

@@ -76,9 +76,11 @@ std::vector<std::string> Connection::Mechanisms() const {
 }
 
 void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
-  absl::StatusOr<amqp::Table> properties = start.client_properties.Decode();
-  if (!properties.ok()) {
-    return Fail(amqp::Refuse(ReplyCode::kSyntaxError, std::string(properties.status().message()),
+  // Anybody can send this, so nothing is decoded: that would take longer than sending it.
+  std::optional<amqp::PackedTable> properties = amqp::PackedTable::Copy(start.client_properties);
+  if (!properties) {
+    return Fail(amqp::Refuse(ReplyCode::kSyntaxError,
+                             "client-properties: malformed, too deep, or too many fields",
                              amqp::ConnectionStartOk::kId));
   }
   client_properties_ = *std::move(properties);

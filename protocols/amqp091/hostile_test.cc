@@ -242,6 +242,20 @@ TEST_F(HostileTest, DeeplyNestedTables) {
   EXPECT_EQ(client.Expect<amqp::ConnectionClose>(0).reply_code, 502);
 }
 
+TEST_F(HostileTest, DeepOrMalformedClientProperties) {
+  const std::string response =
+      amqp::EncodePlain({.username = "guest", .password = base::Secret("guest")});
+  for (const std::string& properties : {NestedTables(1000), std::string("\1aF\0\0\0\3\1k?", 10)}) {
+    TestClient client(&broker_);
+    client.SendBytes(amqp::kProtocolHeader);
+    client.Expect<amqp::ConnectionStart>(0);
+    client.Send(0, amqp::ConnectionStartOk{.client_properties = amqp::TableView(properties),
+                                           .mechanism = "PLAIN",
+                                           .response = response});
+    EXPECT_EQ(client.Expect<amqp::ConnectionClose>(0).reply_code, 502);
+  }
+}
+
 TEST_F(HostileTest, TruncatedTables) {
   const std::string table("\5count\x49\0", 8);
   TestClient client(&broker_);

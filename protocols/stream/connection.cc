@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -57,12 +58,16 @@ uint32_t CountEntries(const Frame& frame) {
 
 }  // namespace
 
+// Anybody can send a map, so this does not search for repeated keys.
 amqp::PackedTable ToTable(const StringMap& map) {
-  amqp::Table table;
-  for (const auto& [key, value] : map) {
-    if (key.size() <= UINT8_MAX) table.Set(key, std::string(value));
+  std::string fields;
+  for (const auto& [key, value] : map | std::views::take(amqp::kTableFieldsMax)) {
+    if (key.size() > UINT8_MAX) continue;
+    amqp::PutShortString(amqp::ExtendBy(&fields, 1 + key.size()), key);
+    fields.push_back('S');
+    amqp::PutLongString(amqp::ExtendBy(&fields, 4 + value.size()), value);
   }
-  return table;
+  return amqp::PackedTable::Copy(amqp::TableView(fields)).value_or(amqp::PackedTable());
 }
 
 // The memory of publishers is limited by flow control, and their messages go to the disk.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/clients/super_streams.h"
+#include "protocols/stream/connection.h"
 #include "protocols/stream/testing/test_client.h"
 
 namespace warren::broker::stream_protocol {
@@ -15,6 +16,13 @@ namespace {
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+
+TEST(StreamPropertiesTest, TableHasTheFirstValueOfEachKeyThatFits) {
+  const std::string too_long(256, 'k');
+  EXPECT_EQ(ToTable({{"a", "1"}, {too_long, "2"}, {"b", ""}, {"a", "3"}}).Unpack(),
+            (amqp::Table{{"a", "1"}, {"b", ""}}));
+  EXPECT_EQ(ToTable(StringMap(2 * amqp::kTableFieldsMax, {"a", "1"})).FindText("a"), "1");
+}
 
 class StreamSessionTest : public ::testing::Test {
  protected:
