@@ -143,8 +143,9 @@ size_t HttpRequestParser::ParseHead(std::string_view bytes) {
   }
   // Beast must receive the complete head, because it does not limit the total size of the fields.
   const std::string_view head = bytes.substr(0, limits_.header_bytes_max);
-  const size_t end = head.find(kHeadEnd);
+  const size_t end = head.find(kHeadEnd, searched_bytes_);
   if (end == std::string_view::npos) {
+    searched_bytes_ = head.size() - std::min(head.size(), kHeadEnd.size() - 1);
     if (bytes.size() < limits_.header_bytes_max) return 0;
     const bool has_line = head.contains("\r\n");
     Refuse(has_line ? 431 : 414, absl::StrCat(has_line ? "the header fields are" : "the path is",

@@ -65,6 +65,7 @@ class HttpRequestParser {
   State state_ = State::kHead;
   Fault fault_;
   HttpRequest request_;
+  size_t searched_bytes_ = 0;  // The end of the head does not begin within these.
   bool skipped_empty_line_ = false;
   bool expects_continue_ = false;
   bool discards_body_ = false;

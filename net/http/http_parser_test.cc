@@ -195,6 +195,16 @@ TEST(HttpParserTest, ResponseHeadContainsTheFraming) {
               HasSubstr("Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n"));
 }
 
+// It would take an hour if each call searched all bytes again.
+TEST(HttpParserTest, HeadThatArrivesByteByByteIsSearchedOnce) {
+  HttpLimits limits;
+  limits.header_bytes_max = 1 << 20;
+  HttpRequestParser parser(limits);
+  std::string bytes = "G";
+  while (parser.Parse(bytes) == 0 && bytes.size() < limits.header_bytes_max) bytes += '\r';
+  EXPECT_EQ(parser.fault().status, 414);
+}
+
 TEST(HttpParserTest, ResponseHeadersCannotInjectFields) {
   HttpResponse response;
   response.headers.Add("Location", "/a\r\nSet-Cookie: x=y");
