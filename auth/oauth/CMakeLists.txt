@@ -9,5 +9,5 @@ warren_library(
 
 warren_test(
   NAME auth_oauth_tests
-  SOURCES token_user_test.cc
+  SOURCES backend_test.cc token_user_test.cc
   DEPS warren::auth_oauth)

@@ -2,8 +2,10 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,19 +21,34 @@
 namespace warren::auth::oauth {
 namespace {
 
-// Logins without an answer. Further ones are refused while the list has 16 MiB.
+// Logins without an answer, with up to 32 MiB. An address gets more only while it has fewer bytes
+// than are free, so its forged tokens leave room for others.
 struct PendingLogins {
   struct Entry {
     base::Secret token = {};
+    std::string address = {};
     broker::LoginFn done = nullptr;
   };
   std::vector<Entry> all = {};
   size_t bytes = 0;
+  std::map<std::string, size_t> bytes_by_address = {};
 
-  bool IsFull() const { return bytes >= size_t{16} << 20; }
+  bool HasRoom(const std::string& address) const {
+    const auto own = bytes_by_address.find(address);
+    return bytes + (own == bytes_by_address.end() ? 0 : own->second) < size_t{32} << 20;
+  }
   void Add(Entry entry) {
-    bytes += entry.token.Reveal().size() + 1024;
+    const size_t size = entry.token.Reveal().size() + 1024;
+    bytes += size;
+    bytes_by_address[entry.address] += size;
     all.push_back(std::move(entry));
+  }
+  // Returns the room of logins that were moved to `finished`.
+  void Release(const PendingLogins& finished) {
+    bytes -= finished.bytes;
+    for (const auto& [address, size] : finished.bytes_by_address) {
+      if ((bytes_by_address[address] -= size) == 0) bytes_by_address.erase(address);
+    }
   }
 };
 
@@ -50,7 +67,7 @@ void VerifyAll(PendingLogins logins, const Verifier& verifier, Verifier::Attempt
         verifier.Verify(entry.token.Reveal(), attempt, clock.WallNow());
     if (login) {
       entry.done(*std::move(login));
-    } else if (waiting->IsFull()) {
+    } else if (!waiting->HasRoom(entry.address)) {
       entry.done(Undecided("too many logins are waiting for the provider's keys"));
     } else {
       waiting->Add(std::move(entry));
@@ -114,7 +131,7 @@ std::shared_ptr<const BrowserLogin> Backend::browser_login() const {
 
 std::string_view Backend::name() const { return kBackendName; }
 
-void Backend::LogIn(const broker::Credentials& credentials, const broker::Peer&,
+void Backend::LogIn(const broker::Credentials& credentials, const broker::Peer& peer,
                     broker::LoginFn done) {
   using Kind = broker::Credentials::Kind;
   if (credentials.kind != Kind::kToken && credentials.kind != Kind::kPassword) {
@@ -123,13 +140,13 @@ void Backend::LogIn(const broker::Credentials& credentials, const broker::Peer&,
   const absl::Status form = CheckForm(credentials.secret.Reveal());
   if (!form.ok()) return done({.why_not = std::string(form.message())});
   std::unique_lock lock(shared_->mutex);
-  if (shared_->is_stopped || shared_->arrived.IsFull()) {
+  if (shared_->is_stopped || !shared_->arrived.HasRoom(peer.address)) {
     const char* const why =
         shared_->is_stopped ? "the node is stopping" : "too many tokens at once";
     lock.unlock();
     return done(Undecided(why));
   }
-  shared_->arrived.Add({credentials.secret, std::move(done)});
+  shared_->arrived.Add({credentials.secret, peer.address, std::move(done)});
   if (!thread_.joinable()) thread_ = std::thread([this] { Work(); });
   shared_->changed.notify_one();
 }
@@ -142,7 +159,7 @@ void Backend::Work() {
   PendingLogins next;
   for (bool is_stopped = false; !is_stopped || turns.size() > 0;) {
     std::unique_lock lock(shared.mutex);
-    shared.arrived.bytes -= std::exchange(next.bytes, 0);  // Tokens count until they are verified.
+    shared.arrived.Release(std::exchange(next, {}));  // Tokens count until they are verified.
     base::WaitFor(shared.changed, lock, shared.verifier->settings().key_retry_interval, [&] {
       return shared.is_stopped || shared.has_download_ended || !shared.arrived.all.empty() ||
              turns.size() > 0;
