@@ -395,11 +395,16 @@ absl::StatusOr<ObjectSelection> ObjectSelection::Parse(const net::Query& query) 
   selection.vhosts_ = query.FindAll("vhost");
   const std::string* const pattern = query.Find("queue");
   if (pattern == nullptr) return selection;
+  constexpr size_t kPatternBytesMax = 1024;  // The limit on memory does not bound the parser.
+  if (pattern->size() > kPatternBytesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("queue has ", pattern->size(), " bytes; the maximum is ", kPatternBytesMax));
+  }
   RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(1 << 20);
   selection.queues_ = std::make_shared<const RE2>(*pattern, options);
-  if (pattern->size() > 1024 || !selection.queues_->ok()) {
+  if (!selection.queues_->ok()) {
     return absl::InvalidArgumentError(
         absl::StrCat("queue is not a valid regular expression: ", selection.queues_->error()));
   }

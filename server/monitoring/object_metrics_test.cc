@@ -117,6 +117,11 @@ TEST_F(ObjectMetricsTest, QueuesAreSelectedByVhostAndPattern) {
             absl::StatusCode::kInvalidArgument);
 }
 
+TEST_F(ObjectMetricsTest, LongPatternIsRefusedBeforeItIsParsed) {
+  EXPECT_EQ(ObjectSelection::Parse(net::Query("queue=" + std::string(1025, '('))).status(),
+            absl::InvalidArgumentError("queue has 1025 bytes; the maximum is 1024"));
+}
+
 // Panels for quorum queues compare metrics by these names.
 TEST_F(ObjectMetricsTest, TheDashboardOfQuorumQueuesFindsWhatItAsksFor) {
   constexpr char kRaftDashboard[] = "../shared/data/grafana/RabbitMQ-Quorum-Queues-Raft.json";
