@@ -126,10 +126,10 @@ endif()
 
 warren_program(
   NAME warrend
-  SOURCES grpc_wakeups.cc main.cc
+  SOURCES grpc_reads.cc grpc_wakeups.cc main.cc
   DEPS
     warren::base_terminal warren::server warren::server_command_line warren::server_config
-    warren::server_logging)
+    warren::server_logging warren::transport_grpc)
 target_compile_definitions(warrend PRIVATE WARREN_VERSION="${PROJECT_VERSION}")
 
 # The commands of containers often end with "&& rabbitmq-server".

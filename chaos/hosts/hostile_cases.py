@@ -238,6 +238,28 @@ def strangers_at_the_peer_port(stage):
 
 
 @case(nodes=3)
+def endless_headers_at_the_peer_port(stage):
+    """Clients without the cluster's secret send headers that old versions of gRPC parse without a limit (CVE-2023-33953)."""
+    repeated_field = http2.endless_headers(b"\x40\1a\0", [b"\xbe" * 240] * 40_000)
+    endless_number = http2.endless_headers(b"\0\x7f", [b"\x80" * 16_000] * 64 + [b"\x80"] * 6000)
+    before = _memory(stage)
+
+    def attack():
+        for data in (repeated_field, endless_number):
+            with contextlib.suppress(OSError), socket.create_connection((stage.cluster[0].address, 25672), 5) as connection:
+                connection.sendall(data)
+                while connection.recv(10_000):
+                    pass
+            _expect_memory(stage, before, 100 * _MIB)
+
+    witness = stage.witness()
+    with stage.others_are_served():
+        _again_and_again(5, attack)
+        stage.expect_progress(witness)
+    stage.expect_never_fenced(0, 1, 2)
+
+
+@case(nodes=3)
 def costly_greetings(stage):
     """Clients that have not logged in send costly or incomplete requests to the ports for AMQP and health checks."""
     first = stage.cluster[0]

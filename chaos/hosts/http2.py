@@ -1,6 +1,6 @@
 """Encodes gRPC calls as HTTP/2 frames (RFC 9113, RFC 7541), without a gRPC library."""
 
-_HEADERS, _SETTINGS, _DATA = 1, 4, 0
+_HEADERS, _SETTINGS, _DATA, _CONTINUATION = 1, 4, 0, 9
 _END_HEADERS, _END_STREAM = 4, 1
 
 
@@ -12,9 +12,17 @@ def _text(text):
     return bytes([len(text)]) + text.encode()
 
 
+_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + _frame(_SETTINGS, 0, 0, b"")
+
+
+def endless_headers(first, further):
+    """Returns all data that a client sends on a new connection for one block of headers in these parts, without its end."""
+    return _PREFACE + _frame(_HEADERS, 0, 1, first) + b"".join(_frame(_CONTINUATION, 0, 1, part) for part in further)
+
+
 def calls(paths, message):
     """Returns all data that a client sends on a new connection for calls of these methods, each with one message."""
-    said = [b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", _frame(_SETTINGS, 0, 0, b"")]
+    said = [_PREFACE]
     for number, path in enumerate(paths):
         headers = {":method": "POST", ":scheme": "http", ":path": path, ":authority": "node",
                    "te": "trailers", "content-type": "application/grpc"}

@@ -8,6 +8,7 @@ warren_library(
     event_loop.cc
     peer_connection_gate.cc
     grpc_transport.cc
+    header_limit.cc
     sockets/host_probe.cc
     incoming_stream.cc
     sockets/name_resolver.cc
@@ -46,6 +47,7 @@ warren_test(
     event_loop_test.cc
     peer_connection_gate_test.cc
     grpc_transport_test.cc
+    header_limit_test.cc
     sockets/name_resolver_test.cc
     peer_authenticator_test.cc
     peer_secret_test.cc

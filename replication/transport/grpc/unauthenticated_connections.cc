@@ -13,6 +13,7 @@
 
 #include "base/text/text.h"
 #include "replication/transport/config.h"
+#include "replication/transport/grpc/header_limit.h"
 
 namespace warren::replication {
 namespace {
@@ -49,6 +50,7 @@ bool UnauthenticatedConnections::Add(int fd, std::string_view client, base::Mono
   const int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   if (duplicate < 0) return false;
   connections_.push_back({.fd = duplicate,
+                          .served_fd = fd,
                           .client = Normalized(client),
                           .as_added = std::string(client),
                           .since = now,
@@ -77,6 +79,7 @@ void UnauthenticatedConnections::Release(std::string_view client) {
   const std::lock_guard lock(mutex_);
   std::erase_if(connections_, [&](const Connection& connection) {
     if (connection.client != name) return false;
+    EndHeaderLimit(connection.served_fd, connection.fd);
     close(connection.fd);
     released_.push_back(connection.as_added);
     return true;

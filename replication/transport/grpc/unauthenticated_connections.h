@@ -45,7 +45,8 @@ class UnauthenticatedConnections {
   // Returns a new descriptor of the client's connection, which the caller must close; -1 if there
   // is none, as after Release().
   int Duplicate(std::string_view client) const;
-  // Call when the client has proven that it knows the secret: the connection remains open.
+  // Call when the client has proven that it knows the secret: the connection remains open, and its
+  // limit on headers ends.
   void Release(std::string_view client);
   // Returns the clients that were released since the last call, as they were passed to Add().
   std::vector<std::string> TakeReleased();
@@ -62,7 +63,8 @@ class UnauthenticatedConnections {
 
  private:
   struct Connection {
-    int fd = -1;
+    int fd = -1;         // The duplicate.
+    int served_fd = -1;  // gRPC's descriptor, which it may have closed.
     std::string client;
     std::string as_added;
     base::MonotonicTime since;
