@@ -238,25 +238,24 @@ def strangers_at_the_peer_port(stage):
 
 
 @case(nodes=3)
-def endless_headers_at_the_peer_port(stage):
-    """Clients without the cluster's secret send headers that old versions of gRPC parse without a limit (CVE-2023-33953)."""
+def costly_frames_at_the_peer_port(stage):
+    """Clients without the cluster's secret send frames that cost Debian's gRPC much time or memory, as in CVE-2023-33953."""
+    victim = stage.cluster[0]
     repeated_field = http2.endless_headers(b"\x40\1a\0", [b"\xbe" * 240] * 40_000)
+    repeated_long_name = http2.endless_headers(b"\x40\x7f\xa1\x1e" + b"a" * 4000 + b"\0" + b"\xbe" * 4100, [])
     endless_number = http2.endless_headers(b"\0\x7f", [b"\x80" * 16_000] * 64 + [b"\x80"] * 6000)
-    before = _memory(stage)
-
-    def attack():
-        for data in (repeated_field, endless_number):
-            with contextlib.suppress(OSError), socket.create_connection((stage.cluster[0].address, 25672), 5) as connection:
-                connection.sendall(data)
-                while connection.recv(10_000):
-                    pass
-            _expect_memory(stage, before, 100 * _MIB)
-
+    before = victim.peak_memory()
     witness = stage.witness()
-    with stage.others_are_served():
-        _again_and_again(5, attack)
+    with stage.others_are_served(), contextlib.ExitStack() as crowd:
+        for data in [repeated_long_name] * 20 + [repeated_field, endless_number, http2.goodbyes(3_000_000)]:
+            connection = crowd.enter_context(socket.create_connection((victim.address, 25672), 3))
+            with contextlib.suppress(OSError):  # The node stops reading.
+                connection.sendall(data)
         stage.expect_progress(witness)
     stage.expect_never_fenced(0, 1, 2)
+    growth = victim.peak_memory() - before
+    if growth > 100 * _MIB:
+        raise Failed(f"the memory of {victim.name} has grown by {growth / _MIB:.0f} MiB")
 
 
 @case(nodes=3)

@@ -1,6 +1,6 @@
 """Encodes gRPC calls as HTTP/2 frames (RFC 9113, RFC 7541), without a gRPC library."""
 
-_HEADERS, _SETTINGS, _DATA, _CONTINUATION = 1, 4, 0, 9
+_HEADERS, _SETTINGS, _DATA, _PING, _GOAWAY, _CONTINUATION = 1, 4, 0, 6, 7, 9
 _END_HEADERS, _END_STREAM = 4, 1
 
 
@@ -18,6 +18,16 @@ _PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + _frame(_SETTINGS, 0, 0, b"")
 def endless_headers(first, further):
     """Returns all data that a client sends on a new connection for one block of headers in these parts, without its end."""
     return _PREFACE + _frame(_HEADERS, 0, 1, first) + b"".join(_frame(_CONTINUATION, 0, 1, part) for part in further)
+
+
+def goodbyes(count):
+    """Returns all data that a client sends on a new connection to report an error this many times."""
+    return _PREFACE + _frame(_GOAWAY, 0, 0, (1).to_bytes(8, "big")) * count
+
+
+def ping(eight_bytes):
+    """Returns a frame whose answer repeats these bytes."""
+    return _frame(_PING, 0, 0, eight_bytes)
 
 
 def calls(paths, message):

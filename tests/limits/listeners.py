@@ -8,6 +8,7 @@ import socket
 import time
 import unittest
 
+from chaos.hosts import http2
 from tests.harness import http_client
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp
@@ -128,6 +129,20 @@ class ListenersTest(unittest.TestCase):
         node = self.enterContext(Node(settings=_PATIENT | {"warren.half_open_max_per_address": 8}))
         with _strangers(node.port, source="127.0.0.1"):
             await_that(lambda: _works(node.client), "a client logs in")
+
+    def test_the_port_for_nodes_stops_reading_from_a_stranger_with_many_frames(self):
+        node = self.enterContext(Node(peers=True))
+
+        def is_answered(frames):
+            heard = b""
+            with _connect(_port_of(node.peer_address)) as stranger, contextlib.suppress(ConnectionError):
+                stranger.sendall(http2.goodbyes(frames) + http2.ping(b"stranger"))
+                while b"stranger" not in heard and (more := stranger.recv(4096)):
+                    heard += more
+            return b"stranger" in heard
+
+        self.assertTrue(is_answered(1000))
+        self.assertFalse(is_answered(1100))
 
     def test_all_ports_work_again_after_a_lack_of_descriptors(self):
         self.start_sites()

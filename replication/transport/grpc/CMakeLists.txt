@@ -8,7 +8,6 @@ warren_library(
     event_loop.cc
     peer_connection_gate.cc
     grpc_transport.cc
-    header_limit.cc
     sockets/host_probe.cc
     incoming_stream.cc
     sockets/name_resolver.cc
@@ -18,6 +17,7 @@ warren_library(
     peer_authenticator.cc
     proven_call.cc
     reply_holder.cc
+    stranger_limit.cc
     tls.cc
     unauthenticated_connections.cc
   DEPS
@@ -47,12 +47,12 @@ warren_test(
     event_loop_test.cc
     peer_connection_gate_test.cc
     grpc_transport_test.cc
-    header_limit_test.cc
     sockets/name_resolver_test.cc
     peer_authenticator_test.cc
     peer_secret_test.cc
     reply_holder_test.cc
     slow_peer_test.cc
+    stranger_limit_test.cc
     tls_test.cc
     unauthenticated_connections_test.cc
   DEPS warren::transport_grpc warren::transport_grpc_testing warren::test_support)

@@ -22,7 +22,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/threads/thread_name.h"
-#include "replication/transport/grpc/header_limit.h"
+#include "replication/transport/grpc/stranger_limit.h"
 
 namespace warren::replication {
 namespace {
@@ -263,7 +263,7 @@ void PeerConnectionGate::Settle(const Caller& caller, Verdict verdict) {
     if (acceptor == nullptr) {
       TurnAway(caller, verdict);
     } else if (Track(caller, now)) {
-      if (verdict == Verdict::kPlaintext && port_ != 0) BeginHeaderLimit(caller.fd);
+      if (verdict == Verdict::kPlaintext && port_ != 0) BeginStrangerLimit(caller.fd);
       grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
       connection.listener_fd = listener_;
       connection.fd = caller.fd;

@@ -13,7 +13,7 @@
 
 #include "base/text/text.h"
 #include "replication/transport/config.h"
-#include "replication/transport/grpc/header_limit.h"
+#include "replication/transport/grpc/stranger_limit.h"
 
 namespace warren::replication {
 namespace {
@@ -79,7 +79,7 @@ void UnauthenticatedConnections::Release(std::string_view client) {
   const std::lock_guard lock(mutex_);
   std::erase_if(connections_, [&](const Connection& connection) {
     if (connection.client != name) return false;
-    EndHeaderLimit(connection.served_fd, connection.fd);
+    EndStrangerLimit(connection.served_fd, connection.fd);
     close(connection.fd);
     released_.push_back(connection.as_added);
     return true;

@@ -46,7 +46,7 @@ class UnauthenticatedConnections {
   // is none, as after Release().
   int Duplicate(std::string_view client) const;
   // Call when the client has proven that it knows the secret: the connection remains open, and its
-  // limit on headers ends.
+  // limit on frames ends.
   void Release(std::string_view client);
   // Returns the clients that were released since the last call, as they were passed to Add().
   std::vector<std::string> TakeReleased();

@@ -1,4 +1,4 @@
-#include "replication/transport/grpc/header_limit.h"
+#include "replication/transport/grpc/stranger_limit.h"
 
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -16,7 +16,7 @@ namespace warren::replication {
 namespace {
 
 // Follows the frames that a client sends (RFC 9113, sections 3.4 and 4.1).
-class HeaderCounter {
+class FrameCounter {
  public:
   void Read(std::span<const uint8_t> bytes) {
     while (!bytes.empty() && !IsOverLimit()) {
@@ -29,29 +29,43 @@ class HeaderCounter {
       if (head_size_ == head_.size()) BeginFrame();
     }
   }
-  bool IsOverLimit() const { return header_bytes_ > kUnauthenticatedHeaderBytesMax; }
+  bool IsOverLimit() const {
+    return frames_ > kStrangerFramesMax || header_bytes_ > kStrangerHeaderBytesMax ||
+           control_bytes_ > kStrangerControlBytesMax || data_bytes_ > kStrangerDataBytesMax;
+  }
 
  private:
   static constexpr size_t kPrefaceBytes = 24;
+  static constexpr uint8_t kData = 0;
   static constexpr uint8_t kHeaders = 1;
   static constexpr uint8_t kContinuation = 9;
 
   void BeginFrame() {
     head_size_ = 0;
     to_skip_ = size_t{head_[0]} << 16 | size_t{head_[1]} << 8 | head_[2];
-    if (head_[3] == kHeaders || head_[3] == kContinuation) header_bytes_ += head_.size() + to_skip_;
+    ++frames_;
+    if (const uint8_t type = head_[3]; type == kData) {
+      data_bytes_ += to_skip_;
+    } else if (type == kHeaders || type == kContinuation) {
+      header_bytes_ += to_skip_;
+    } else {
+      control_bytes_ += to_skip_;
+    }
   }
 
   size_t to_skip_ = kPrefaceBytes;
   std::array<uint8_t, 9> head_ = {};  // Of the next frame.
   size_t head_size_ = 0;
+  size_t frames_ = 0;
   size_t header_bytes_ = 0;
+  size_t control_bytes_ = 0;
+  size_t data_bytes_ = 0;
 };
 
 struct LimitedSockets {
   struct Socket {
     ino_t inode = 0;
-    HeaderCounter counter = {};
+    FrameCounter counter = {};
   };
   std::mutex mutex;
   // Nobody reports a close. An entry is outdated if its descriptor has another inode.
@@ -70,7 +84,7 @@ ino_t InodeOf(int fd) {
 }
 
 // Counts the first `size` bytes of the message's buffers.
-bool IsWithinHeaderLimit(int fd, const msghdr& message, size_t size) {
+bool IsWithinStrangerLimit(int fd, const msghdr& message, size_t size) {
   LimitedSockets& sockets = TheLimitedSockets();
   const std::lock_guard lock(sockets.mutex);
   const auto found = sockets.by_descriptor.find(fd);
@@ -89,13 +103,13 @@ bool IsWithinHeaderLimit(int fd, const msghdr& message, size_t size) {
 
 }  // namespace
 
-void BeginHeaderLimit(int fd) {
+void BeginStrangerLimit(int fd) {
   LimitedSockets& sockets = TheLimitedSockets();
   const std::lock_guard lock(sockets.mutex);
   sockets.by_descriptor[fd] = {.inode = InodeOf(fd)};
 }
 
-void EndHeaderLimit(int fd, int duplicate) {
+void EndStrangerLimit(int fd, int duplicate) {
   LimitedSockets& sockets = TheLimitedSockets();
   const std::lock_guard lock(sockets.mutex);
   const auto found = sockets.by_descriptor.find(fd);
@@ -103,10 +117,10 @@ void EndHeaderLimit(int fd, int duplicate) {
     sockets.by_descriptor.erase(found);
 }
 
-ssize_t ReceiveWithinHeaderLimit(int fd, msghdr* message, int flags) {
+ssize_t ReceiveWithinStrangerLimit(int fd, msghdr* message, int flags) {
   const ssize_t size = syscall(SYS_recvmsg, fd, message, flags);
   if (size <= 0 || (flags & (MSG_PEEK | MSG_ERRQUEUE)) != 0) return size;
-  if (IsWithinHeaderLimit(fd, *message, static_cast<size_t>(size))) return size;
+  if (IsWithinStrangerLimit(fd, *message, static_cast<size_t>(size))) return size;
   errno = ECONNRESET;
   return -1;
 }

@@ -1,4 +1,4 @@
-#include "replication/transport/grpc/header_limit.h"
+#include "replication/transport/grpc/stranger_limit.h"
 
 #include <unistd.h>
 
@@ -14,16 +14,15 @@
 namespace warren::replication {
 namespace {
 
-class HeaderLimitTest : public ::testing::Test {
+class StrangerLimitTest : public ::testing::Test {
  protected:
   static constexpr char kData = 0;
   static constexpr char kHeaders = 1;
+  static constexpr char kPing = 6;
   static constexpr char kContinuation = 9;
-  static constexpr size_t kHeadBytes = 9;
-  static constexpr size_t kLimit = kUnauthenticatedHeaderBytesMax;
 
-  HeaderLimitTest() { Connect(); }
-  ~HeaderLimitTest() override { Close(); }
+  StrangerLimitTest() { Connect(); }
+  ~StrangerLimitTest() override { Close(); }
 
   void Connect() { ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, fds_.data()), 0); }
   void Close() {
@@ -31,7 +30,7 @@ class HeaderLimitTest : public ::testing::Test {
   }
   void AddAsStranger(std::string_view client) {
     ASSERT_TRUE(connections_.Add(fds_[0], client, base::MonotonicTime()));
-    BeginHeaderLimit(fds_[0]);
+    BeginStrangerLimit(fds_[0]);
     ASSERT_TRUE(Passes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
   }
   // The payload looks like frames with headers.
@@ -55,7 +54,7 @@ class HeaderLimitTest : public ::testing::Test {
     msghdr message = {};
     message.msg_iov = parts.data();
     message.msg_iovlen = parts.size();
-    while (ReceiveWithinHeaderLimit(fds_[0], &message, MSG_DONTWAIT) > 0) {
+    while (ReceiveWithinStrangerLimit(fds_[0], &message, MSG_DONTWAIT) > 0) {
     }
     return errno == EAGAIN;
   }
@@ -64,30 +63,48 @@ class HeaderLimitTest : public ::testing::Test {
   std::array<int, 2> fds_ = {};
 };
 
-TEST_F(HeaderLimitTest, CountsOnlyFramesWithHeaders) {
+TEST_F(StrangerLimitTest, LimitsTheBytesOfHeaders) {
   AddAsStranger("10.0.0.1:1");
-  EXPECT_TRUE(Passes(Frame(kHeaders, 100) + Frame(kData, 70'000)));
-  EXPECT_TRUE(Passes(Frame(kContinuation, kLimit - 100 - 2 * kHeadBytes) + Frame(kData, 0)));
-  EXPECT_FALSE(Passes(Frame(kContinuation, 0)));
+  EXPECT_TRUE(Passes(Frame(kHeaders, 100) + Frame(kData, 70'000) + Frame(kPing, 8)));
+  EXPECT_TRUE(Passes(Frame(kContinuation, kStrangerHeaderBytesMax - 100)));
+  EXPECT_FALSE(Passes(Frame(kContinuation, 1)));
   EXPECT_FALSE(Passes(Frame(kData, 1)));
 }
 
-TEST_F(HeaderLimitTest, EndsWithTheProof) {
+TEST_F(StrangerLimitTest, LimitsTheBytesOfOtherFrames) {
   AddAsStranger("10.0.0.1:1");
-  connections_.Release("10.0.0.1:1");
-  EXPECT_TRUE(Passes(Frame(kHeaders, kLimit)));
+  EXPECT_TRUE(Passes(Frame(kPing, kStrangerControlBytesMax)));
+  EXPECT_FALSE(Passes(Frame(kPing, 1)));
 }
 
-TEST_F(HeaderLimitTest, DoesNotApplyToTheNextSocketWithThisDescriptor) {
+TEST_F(StrangerLimitTest, RefusesTooMuchDataWhenItIsAnnounced) {
+  AddAsStranger("10.0.0.1:1");
+  EXPECT_TRUE(Passes(Frame(kData, 1)));
+  EXPECT_FALSE(Passes(Frame(kData, kStrangerDataBytesMax).substr(0, 20)));
+}
+
+TEST_F(StrangerLimitTest, LimitsTheNumberOfFrames) {
+  AddAsStranger("10.0.0.1:1");
+  for (size_t i = 0; i < kStrangerFramesMax; ++i) ASSERT_TRUE(Passes(Frame(kData, 0)));
+  EXPECT_FALSE(Passes(Frame(kData, 0)));
+}
+
+TEST_F(StrangerLimitTest, EndsWithTheProof) {
+  AddAsStranger("10.0.0.1:1");
+  connections_.Release("10.0.0.1:1");
+  EXPECT_TRUE(Passes(Frame(kHeaders, kStrangerHeaderBytesMax + 1)));
+}
+
+TEST_F(StrangerLimitTest, DoesNotApplyToTheNextSocketWithThisDescriptor) {
   AddAsStranger("10.0.0.1:1");
   const int reused = fds_[0];
   Close();
   Connect();
   ASSERT_EQ(fds_[0], reused);
-  EXPECT_TRUE(Passes(Frame(kHeaders, kLimit)));
+  EXPECT_TRUE(Passes(Frame(kHeaders, kStrangerHeaderBytesMax + 1)));
 }
 
-TEST_F(HeaderLimitTest, LateProofDoesNotEndTheLimitOfTheNextSocket) {
+TEST_F(StrangerLimitTest, LateProofDoesNotEndTheLimitOfTheNextSocket) {
   AddAsStranger("10.0.0.1:1");
   const int reused = fds_[0];
   Close();
@@ -95,7 +112,7 @@ TEST_F(HeaderLimitTest, LateProofDoesNotEndTheLimitOfTheNextSocket) {
   ASSERT_EQ(fds_[0], reused);
   AddAsStranger("10.0.0.2:1");
   connections_.Release("10.0.0.1:1");
-  EXPECT_FALSE(Passes(Frame(kHeaders, kLimit)));
+  EXPECT_FALSE(Passes(Frame(kHeaders, kStrangerHeaderBytesMax + 1)));
 }
 
 }  // namespace
