@@ -25,14 +25,19 @@ std::string RenameMarks::QueueOf(const std::string& cluster_name) const {
   return UpstreamQueueName(origin_, renamed);
 }
 
-std::string RenameMarks::MarkOf(const std::string& cluster_name) const {
-  return absl::StrFormat(
+std::array<RenameMarks::Mark, 2> RenameMarks::MarksOf(const std::string& cluster_name) const {
+  const std::string exchange = absl::StrFormat(
       "federation: renamed %016x",
       broker::StableHash(absl::StrCat(link_.cluster_id, "\n", QueueOf(cluster_name))));
+  return {{{cluster_name, exchange}, {cluster_name, exchange + " 2"}}};
 }
 
 void RenameMarks::MarkAsReplaced(const std::string& new_name, Next next) {
-  Bind(MarkOf(link_.federation_name), QueueOf(new_name), std::move(next));
+  const auto [mark, twin] = MarksOf(link_.federation_name);
+  const std::string queue = QueueOf(new_name);
+  Bind(mark.exchange, queue, [this, twin, queue, next = std::move(next)]() mutable {
+    Bind(twin.exchange, queue, std::move(next));
+  });
 }
 
 void RenameMarks::Bind(const std::string& mark, const std::string& queue, Next next) {
@@ -61,25 +66,28 @@ void RenameMarks::Check(const Renames& renames, Next next) {
     if (!std::ranges::contains(names, name)) names.push_back(name);
   }
   names.push_back(link_.federation_name);
-  CheckNames(std::move(names), "", std::move(next));
+  // A twin is checked before its mark, because earlier versions have bound only the mark.
+  std::vector<Mark> marks;
+  for (const std::string& name : names) marks.append_range(MarksOf(name));
+  CheckMarks(std::move(marks), "", std::move(next));
 }
 
-void RenameMarks::CheckNames(std::vector<std::string> names, std::string found, Next next) {
-  if (names.empty()) {
+void RenameMarks::CheckMarks(std::vector<Mark> marks, std::string found, Next next) {
+  if (marks.empty()) {
     Report(std::move(found));
     return next();
   }
-  const std::string name = std::move(names.back());
-  names.pop_back();
-  CheckName(name, [this, name, names = std::move(names), found = std::move(found),
+  const Mark mark = std::move(marks.back());
+  marks.pop_back();
+  CheckMark(mark, [this, mark, marks = std::move(marks), found = std::move(found),
                    next = std::move(next)](bool has_second) mutable {
-    CheckNames(std::move(names), has_second ? MarkOf(name) : std::move(found), std::move(next));
+    CheckMarks(std::move(marks), has_second ? mark.exchange : found, std::move(next));
   });
 }
 
 // Only a retirement creates the first mark of a name, because another cluster may still have it.
-void RenameMarks::CheckName(const std::string& name, LinkChannels::Found found) {
-  const std::string mark = MarkOf(name);
+void RenameMarks::CheckMark(const Mark& checked, LinkChannels::Found found) {
+  const auto& [name, mark] = checked;
   commands_.FindExchange(
       mark, [this, name, mark, found = std::move(found)](const MarkReply& reply) mutable {
         const bool binds = name != link_.federation_name &&

@@ -1,6 +1,7 @@
 // RenameMarks: lets a link notice that it has a second upstream queue, under another cluster name.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,6 +29,9 @@ namespace warren::federation {
 // link removes those of the queues that it knows, and tries to delete the mark if it is unused. If
 // that fails, a second queue is bound. The link can report that, but cannot find the queue.
 //
+// The link may die before it has bound its queue again. So each mark has a twin, whose name ends
+// with " 2", and which is checked separately.
+//
 // Threads: the links' thread. This object must live until all connections have closed.
 class RenameMarks {
  public:
@@ -50,12 +54,17 @@ class RenameMarks {
   std::string Problem() const;
 
  private:
+  struct Mark {
+    std::string cluster_name;
+    std::string exchange;
+  };
+
   std::string QueueOf(const std::string& cluster_name) const;
-  std::string MarkOf(const std::string& cluster_name) const;
+  std::array<Mark, 2> MarksOf(const std::string& cluster_name) const;
   void Bind(const std::string& mark, const std::string& queue, Next next);
   // `found` is a mark with a second queue among those checked so far, or empty.
-  void CheckNames(std::vector<std::string> names, std::string found, Next next);
-  void CheckName(const std::string& name, LinkChannels::Found found);
+  void CheckMarks(std::vector<Mark> marks, std::string found, Next next);
+  void CheckMark(const Mark& checked, LinkChannels::Found found);
   // Calls `found` with whether other queues than those of `names` are bound to `mark`.
   void FindSecondQueue(const std::string& mark, std::vector<std::string> names,
                        LinkChannels::Found found);

@@ -137,6 +137,24 @@ TEST_F(RenameMarksTest, ACheckKeepsTheMarkOfTheOwnQueue) {
   EXPECT_TRUE(Reports());
 }
 
+TEST_F(RenameMarksTest, AnInterruptedCheckKeepsAMark) {
+  RenameTo("b");
+  for (size_t turns = 1; turns < 200; ++turns) {
+    StartAs("b", {.retired = {"a"}, .retiring = {"a"}});
+    west_.renames.retiring.clear();
+    TestCluster::Run({&west_});
+    west_.incoming.front().run->turns_left = turns;
+    west_.incoming.front().run->Pass(absl::Seconds(1));
+    const bool has_ended = west_.incoming.front().run->turns_left > 0;
+    StartAs("a");
+    ASSERT_TRUE(Reports()) << "after " << turns << " turns";
+    if (!has_ended) continue;
+    EXPECT_GT(turns, 5u) << "there was no check";
+    return;
+  }
+  ADD_FAILURE() << "the check has not ended";
+}
+
 TEST_F(RenameMarksTest, RenamingBackIsNotReported) {
   RenameTo("b");
   RenameTo("a");
@@ -171,7 +189,7 @@ TEST_F(RenameMarksTest, DeletingTheSecondQueueEndsTheReport) {
 TEST_F(RenameMarksTest, TheMarkIsDeletedWithTheLink) {
   const size_t with_link = CountUpstreamExchanges();
   RenameTo("b");
-  EXPECT_EQ(CountUpstreamExchanges(), with_link + 1);
+  EXPECT_EQ(CountUpstreamExchanges(), with_link + 2);
   west_.incoming.clear();
   ASSERT_TRUE(west_.RemoveExchangeLink(&east_, "x").run->is_finished);
   EXPECT_EQ(CountUpstreamExchanges(), with_link - 1);

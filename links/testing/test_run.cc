@@ -203,7 +203,8 @@ bool TestRun::Pump(End end) {
 
 void TestRun::Run() {
   bool did = true;
-  while (did) {
+  while (did && turns_left > 0) {
+    --turns_left;
     did = Pump(End::kSource);
     did = Pump(End::kDestination) || did;
     if (did && latency > absl::ZeroDuration()) Advance(latency);

@@ -79,6 +79,7 @@ class TestRun {
   bool is_blocked = false;           // The destination has an alarm.
   bool is_destination_down = false;  // It accepts no new connections.
   absl::Duration latency;            // Run() lets this time pass whenever it has moved data.
+  size_t turns_left = SIZE_MAX;      // Of Run(). Afterwards nothing moves, as if the node had died.
 
   // Messages that were posted to an HTTP destination: header fields and body.
   bool is_http = false;
