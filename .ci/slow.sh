@@ -100,7 +100,7 @@ slow_smoke() {
 slow_diagnosis() { prepare_nodes && stage "diagnosis of planted incidents" noting_skips ./dev chaos run diagnosis; }
 
 slow_everything() {
-  prepare_nodes && stage "all features, faults and commands" noting_skips ./dev chaos run everything --for 20m --shorten-for 3m
+  prepare_nodes && stage "all features, faults and commands" noting_skips ./dev chaos run everything --for 25m --shorten-for 3m
 }
 
 slow_production-size() {
