@@ -79,6 +79,7 @@ class Node(Member):
         self._disk = self._box / "disk"  # Undo logs of unsynced writes; see disk_faults.cc.
         self._process = None
         self._may_fail = False  # Its disk has failed since its last start.
+        self._disk_fails = False
         self._has_crashed = False
         self.has_damaged_files = False  # A fault has changed them. The node may find that long after its start.
         if machine.faulty_disk:
@@ -119,7 +120,7 @@ class Node(Member):
         """`after_refusal`: the node has ended by itself, as it should, so this does not count as a crash."""
         if self._process is not None and (not after_refusal or self._process.poll() in _CRASHES):
             self.crashed()
-        self._is_frozen, self._has_served, self._is_stopping, self._may_fail = False, False, False, False
+        self._is_frozen, self._has_served, self._is_stopping, self._may_fail = False, False, False, self._disk_fails
         machine = ["setpriv", "--pdeathsig", "KILL"]  # Nodes end with this program, however it ends.
         if self._machine.descriptors:
             machine += ["prlimit", f"--nofile={self._machine.descriptors}"]
@@ -154,7 +155,7 @@ class Node(Member):
 
     def set_disk(self, delay=0, fails=False):
         """Makes each sync take `delay` seconds longer, or fail. Requires Machine.faulty_disk."""
-        self._may_fail = fails or self._may_fail
+        self._disk_fails, self._may_fail = fails, fails or self._may_fail
         control = self._disk / "control"
         with open(control, "r+b" if control.exists() else "wb") as file:
             file.write(struct.pack("=qq", int(delay * 1e6), fails))
