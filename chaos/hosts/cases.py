@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import time
 
+from chaos.hosts.nodes import Machine
 from chaos.hosts.stage import Failed, case
 from tests.harness.amqp.wire import Value
 
@@ -311,6 +312,23 @@ def a_majority_is_killed_and_started(stage):
             stage.cluster[number].start()
         stage.seconds["restart"].append(stage.expect_progress(witness, within=20))
         stage.await_serving(0, 1, 2, as_unfenced=False)
+
+
+@case(nodes=3, machine=Machine(disk="400m"), settings={"warren.storage.segment_size": "8MiB", "max_message_size": "1MiB"})
+def a_node_starts_on_a_full_disk(stage):
+    """The disk has no free block, not even one of the lock file."""
+    witness, node = stage.witness(), stage.cluster[0]
+    stage.expect_progress(witness)
+    node.kill()
+    node.empty_lock_file()
+    node.fill_disk()
+    node.start()
+    stage.await_that(lambda: not node.runs() or node.count_starts() == 2, 60, "the node has started or ended")
+    if not node.runs():
+        raise Failed(f"{node.name} does not start on a full disk")
+    node.free_disk()
+    stage.await_serving(0, within=60)
+    stage.expect_progress(witness)
 
 
 @case(nodes=4, settings={"warren.cluster.replace_after": "1s"})

@@ -233,6 +233,10 @@ class Node(Member):
                 filler.write(bytes(1 << 20))
                 filler.flush()
 
+    def empty_lock_file(self):
+        """Does what a power loss can do to a file that was never synced."""
+        (self._data / "lock").write_bytes(b"")
+
     def free_disk(self):
         (self._data / _FILLER).unlink(missing_ok=True)
 
@@ -293,6 +297,10 @@ class Node(Member):
             return False
         last_run = self._log.read_text(errors="replace").rpartition('"event":"config.read"')[2]
         return '"event":"disk.failed","reason":"DATA_LOSS' in last_run
+
+    def count_starts(self):
+        """Returns how often the node has opened its data."""
+        return self._log.read_text(errors="replace").count('"event":"node.started"')
 
     def serves(self):
         """Returns whether the node is ready for clients, according to its health check."""

@@ -62,7 +62,11 @@ bool HasProcess(const std::string& data_directory) {
   if (!fs::exists(lock, error)) return static_cast<bool>(error);
   std::string process;
   std::ifstream(lock) >> process;
-  if (process.empty()) return false;
+  if (process.empty()) {  // The disk was full at its start.
+    return std::ranges::any_of(FindLocalNodes(), [&](const LocalNode& node) {
+      return fs::equivalent(node.data_directory, data_directory, error);
+    });
+  }
   fs::directory_iterator each(fs::path("/proc") / process / "fd", error);
   if (error == std::errc::permission_denied) return true;
   for (const fs::directory_iterator end; !error && each != end; each.increment(error)) {

@@ -41,9 +41,11 @@ absl::StatusOr<DataLock> DataLock::Take(const std::string& directory) {
                     directory, HolderOf(descriptor), path));
   }
   const std::string pid = fmt::format("{}\n", getpid());
-  if (ftruncate(descriptor, 0) != 0 || pwrite(descriptor, pid.data(), pid.size(), 0) < 0) {
-    return PosixError(errno, "write", path);
-  }
+  // The node must be able to start on a full disk, because that is how space is freed. So the file
+  // keeps its block, and may remain empty if it has none.
+  const bool is_written = pwrite(descriptor, pid.data(), pid.size(), 0) >= 0 &&
+                          ftruncate(descriptor, std::ssize(pid)) == 0;
+  if (!is_written && errno != ENOSPC && errno != EDQUOT) return PosixError(errno, "write", path);
   return lock;
 }
 

@@ -9,7 +9,8 @@
 namespace warren::log {
 
 // Holds a lock on the file `lock` of a data directory while it exists. The kernel releases the lock
-// when the process ends in any way. The file remains; it contains the process id, for people.
+// when the process ends in any way. The file remains; it contains the process id, for people,
+// unless the disk was full.
 //
 // Thread safety: a plain value that can be moved but not copied.
 class DataLock {
