@@ -9,11 +9,13 @@ integration=$GOPATH/src/$package/integration_test.go
 
 # patient [SED-SCRIPT]: returns an option for go that replaces the integration tests by a changed
 # copy. The copy has longer timeouts, for busy machines: one minute instead of 100 to 250 ms. It
-# also waits up to one minute for a dead letter, where the original asks only ten times.
+# also waits up to one minute for a dead letter, where the original asks only ten times. And it logs
+# in as the user of AMQP_URL, where the original in Debian 13 is always guest.
 patient() {
   local copy=$CONFORMANCE_FOLDER/go-integration_test.go overlay=$CONFORMANCE_FOLDER/go-overlay.json
   sed "s/time\.After([^)]*)/time.After(time.Minute)/
        s/i := 0; i < 10; i++/until := time.Now().Add(time.Minute); time.Now().Before(until);/
+       s/conf := defaultConfig()\$/&; conf.SASL = nil/
        ${1:-}" "$integration" >"$copy"
   echo "{\"Replace\": {\"$integration\": \"$copy\"}}" >"$overlay"
   printf -- '-overlay=%s' "$overlay"

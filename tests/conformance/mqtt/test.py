@@ -234,7 +234,8 @@ def paho_works_over_each_transport():
         for version in (paho.MQTTv311, paho.MQTTv5):
             port = int(setting(variable))
             topic, arrived, bodies = unique(), queue.Queue(), [b"", bytes(range(256)) * 1000, *(b"%d" % n for n in range(50))]
-            client = paho.Client(unique(), protocol=version, transport=transport)
+            callbacks = [paho.CallbackAPIVersion.VERSION1] if hasattr(paho, "CallbackAPIVersion") else []  # Since 2.0.
+            client = paho.Client(*callbacks, unique(), protocol=version, transport=transport)
             client.username_pw_set(*LOGIN)
             client.max_inflight_messages_set(10)  # Paho ignores the server's Receive Maximum.
             client.ws_set_options("/ws")
