@@ -74,7 +74,8 @@ std::vector<Command> ProcessCommands() {
        .done = "clients can connect",
        .run = StartApp},
       {.name = "stop",
-       .help = "Stop the node and wait until its process has exited.",
+       .help = "Stop the node and wait until its process has exited. On another machine, wait "
+               "only until the node no longer answers.",
        .arguments = {{"pid-file", "accepted and ignored", Count::kOptional}},
        .options = {{"idempotent", "", "succeed if the node is not running"},
                    {"no-wait", "", "do not wait until the process has exited"},

@@ -1,9 +1,12 @@
 #include "cli/connection/local_nodes.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -54,26 +57,14 @@ LocalNode ReadLocalNode(const std::string& data_directory) {
   return node;
 }
 
-// The file "lock" names the last process, whose number may belong to another program by now. So the
-// process must also have the file open.
+// Tries the lock, because the process id in the file is useless in another container, and may be
+// stale after a start on a full disk. A starting node waits for a shared lock to end.
 bool HasProcess(const std::string& data_directory) {
-  const fs::path lock = fs::path(data_directory) / "lock";
-  std::error_code error;
-  if (!fs::exists(lock, error)) return static_cast<bool>(error);
-  std::string process;
-  std::ifstream(lock) >> process;
-  if (process.empty()) {  // The disk was full at its start.
-    return std::ranges::any_of(FindLocalNodes(), [&](const LocalNode& node) {
-      return fs::equivalent(node.data_directory, data_directory, error);
-    });
-  }
-  fs::directory_iterator each(fs::path("/proc") / process / "fd", error);
-  if (error == std::errc::permission_denied) return true;
-  for (const fs::directory_iterator end; !error && each != end; each.increment(error)) {
-    std::error_code closed;
-    if (fs::equivalent(each->path(), lock, closed)) return true;
-  }
-  return false;
+  const int lock = open((fs::path(data_directory) / "lock").c_str(), O_RDONLY | O_CLOEXEC);
+  if (lock < 0) return errno != ENOENT;
+  const bool is_free = flock(lock, LOCK_SH | LOCK_NB) == 0;
+  close(lock);
+  return !is_free;
 }
 
 std::vector<LocalNode> FindLocalNodes() {

@@ -357,8 +357,10 @@ absl::Status Node::Connect() {
 }
 
 bool Node::IsStopped() const {
-  if (!where_.host.empty()) return !ProbePort(where_.host, where_.port).ok();
-  return process_ < 0 && !HasProcess(where_.folder);
+  if (!where_.host.empty()) return IsPortClosed(where_.host, where_.port);
+  const std::filesystem::path given = where_.folder;
+  const bool is_socket = given.filename() == kSocket;
+  return process_ < 0 && !HasProcess(is_socket ? given.parent_path() : given);
 }
 
 absl::Status Node::AwaitReady() {
@@ -380,10 +382,13 @@ absl::Status Node::AwaitEnd() {
   using Clock = std::chrono::steady_clock;
   pollfd process = {.fd = process_, .events = POLLIN, .revents = 0};
   while (Clock::now() < deadline_) {
-    // The process of a node on another machine is unknown, so only a failed connection shows its
-    // end.
-    if (process_ < 0 && !Connect().ok()) return absl::OkStatus();
-    if (process_ < 0) Disconnect();
+    if (process_ < 0) {  // The node is in another container, or on another machine.
+      Disconnect();
+      // A remote host may vanish with its node. But a ping that times out proves nothing.
+      const bool has_ended =
+          where_.host.empty() ? IsStopped() : !Connect().ok() && Clock::now() < deadline_;
+      if (has_ended) return absl::OkStatus();
+    }
     if (poll(&process, 1, kLookInterval.count()) > 0) return absl::OkStatus();
   }
   return absl::DeadlineExceededError(

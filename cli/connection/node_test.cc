@@ -1,5 +1,7 @@
 #include "cli/connection/node.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -10,6 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "replication/log/disk/testing/temp_dir.h"
 #include "tests/support/status_matchers.h"
 
 namespace warren::cli {
@@ -129,21 +132,6 @@ TEST(CliNodeTest, ConnectionErrorNamesTheNodeAndASolution) {
               StatusIs(absl::StatusCode::kUnavailable, HasSubstr("no node is running")));
 }
 
-// Only the process that the file "lock" names is checked, and only if it has the file open.
-TEST(CliNodeTest, NodeThatDoesNotAnswerIsNotStopped) {
-  const std::string directory = ::testing::TempDir() + "/silent";
-  std::filesystem::create_directories(directory);
-  Node node({.folder = directory}, {}, absl::Seconds(5));
-  EXPECT_THAT(node.Connect(), StatusIs(absl::StatusCode::kUnavailable));
-  EXPECT_TRUE(node.IsStopped());
-  std::ofstream lock(directory + "/lock");
-  lock << getpid() << std::flush;
-  EXPECT_FALSE(node.IsStopped());
-  lock.close();
-  EXPECT_TRUE(node.IsStopped());
-  std::filesystem::remove_all(directory);
-}
-
 TEST(CliNodeTest, TimeoutsOfTheNodeAreReportedUnchanged) {
   const grpc::Status status(grpc::StatusCode::DEADLINE_EXCEEDED, "queues are still led here");
   const Node patient({.folder = "/data"}, {}, absl::Hours(1));
@@ -166,6 +154,29 @@ TEST(CliNodeTest, RemoteNodesNeedCertificates) {
   EXPECT_THAT(node.Connect(),
               StatusIs(absl::StatusCode::kInvalidArgument,
                        AllOf(HasSubstr("db.example:25673"), HasSubstr("--tls-ca-cert-file"))));
+}
+
+// The node neither listens nor has its id in the file, as in another container or on a full disk.
+TEST(CliNodeTest, ANodeHasNotStoppedWhileItsDirectoryIsLocked) {
+  const log::TempDir data;
+  const auto node = [](const std::string& folder) {
+    return Node({.folder = folder}, {}, absl::Milliseconds(200));
+  };
+  EXPECT_TRUE(node(data.path()).IsStopped());
+  std::ofstream(data.File("lock")) << "99999999\n";
+  const int lock = open(data.File("lock").c_str(), O_RDWR | O_CLOEXEC);
+  EXPECT_EQ(flock(lock, LOCK_EX), 0);
+  EXPECT_FALSE(node(data.path()).IsStopped());
+  EXPECT_FALSE(node(data.File("admin.sock")).IsStopped());
+  EXPECT_THAT(node(data.path()).AwaitEnd(), StatusIs(absl::StatusCode::kDeadlineExceeded));
+  close(lock);
+  EXPECT_TRUE(node(data.path()).IsStopped());
+  EXPECT_TRUE(Node({.folder = data.path()}, {}, absl::Minutes(1)).AwaitEnd().ok());
+}
+
+TEST(CliNodeTest, ARemoteNodeHasStoppedOnlyIfItsHostRefusesConnections) {
+  EXPECT_TRUE(Node({.host = "127.0.0.1", .port = 1}, {}, absl::Seconds(1)).IsStopped());
+  EXPECT_FALSE(Node({.host = "no..name", .port = 1}, {}, absl::Seconds(1)).IsStopped());
 }
 
 }  // namespace

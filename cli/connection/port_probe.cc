@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 
 namespace warren::cli {
@@ -32,9 +33,9 @@ int TryAddress(const addrinfo& address) {
   return fault;
 }
 
-}  // namespace
-
-absl::Status ProbePort(const std::string& host, uint32_t port) {
+// Returns 0 if an address of the host accepts the connection, otherwise an error number. A refusal
+// takes precedence, because it shows that the host was reached.
+absl::StatusOr<int> TryHost(const std::string& host, uint32_t port) {
   addrinfo wanted = {};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -42,11 +43,24 @@ absl::Status ProbePort(const std::string& host, uint32_t port) {
   if (failed != 0) return absl::UnavailableError(absl::StrCat(host, ": ", gai_strerror(failed)));
   int fault = 0;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    fault = TryAddress(*each);
+    const int result = TryAddress(*each);
+    if (result == 0 || fault != ECONNREFUSED) fault = result;
     if (fault == 0) break;
   }
   freeaddrinfo(found);
-  return fault == 0 ? absl::OkStatus() : absl::UnavailableError(std::strerror(fault));
+  return fault;
+}
+
+}  // namespace
+
+absl::Status ProbePort(const std::string& host, uint32_t port) {
+  const absl::StatusOr<int> fault = TryHost(host, port);
+  if (!fault.ok()) return fault.status();
+  return *fault == 0 ? absl::OkStatus() : absl::UnavailableError(std::strerror(*fault));
+}
+
+bool IsPortClosed(const std::string& host, uint32_t port) {
+  return TryHost(host, port).value_or(0) == ECONNREFUSED;
 }
 
 std::string HostToProbe(const std::string& node_host, std::string interface) {

@@ -6,6 +6,8 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
+#include <thread>
 
 #include "absl/strings/ascii.h"
 
@@ -25,6 +27,19 @@ std::string HolderOf(int descriptor) {
   return pid.empty() ? "another process" : fmt::format("process {}", pid);
 }
 
+// Returns 0, or the error number. Waits for shared locks: with those, warrenctl checks for a moment
+// whether a node runs.
+int LockExclusively(int descriptor) {
+  constexpr int kAttempts = 1000;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    if (flock(descriptor, LOCK_EX | LOCK_NB) == 0) return 0;
+    if (errno != EWOULDBLOCK || flock(descriptor, LOCK_SH | LOCK_NB) != 0) return errno;
+    flock(descriptor, LOCK_UN);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return EWOULDBLOCK;
+}
+
 }  // namespace
 
 absl::StatusOr<DataLock> DataLock::Take(const std::string& directory) {
@@ -33,8 +48,8 @@ absl::StatusOr<DataLock> DataLock::Take(const std::string& directory) {
   const int descriptor = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
   if (descriptor < 0) return PosixError(errno, "open", path);
   DataLock lock(descriptor);
-  if (flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
-    if (errno != EWOULDBLOCK) return PosixError(errno, "lock", path);
+  if (const int error = LockExclusively(descriptor); error != 0) {
+    if (error != EWOULDBLOCK) return PosixError(error, "lock", path);
     return absl::FailedPreconditionError(
         fmt::format("the data directory {} is in use by {}: it holds the lock on {}; stop that "
                     "process, or use another directory",

@@ -1,9 +1,13 @@
 #include "replication/log/disk/data_lock.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "gtest/gtest.h"
@@ -34,6 +38,17 @@ TEST(DataLockTest, IsReleasedWithItsOwner) {
     const DataLock moved = std::move(lock);
     EXPECT_THAT(DataLock::Take(directory.path()), StatusIs(absl::StatusCode::kFailedPrecondition));
   }
+  EXPECT_THAT(DataLock::Take(directory.path()), IsOk());
+}
+
+TEST(DataLockTest, WaitsForAProgramThatChecksTheLock) {
+  const TempDir directory;
+  const int check = open(directory.File("lock").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+  EXPECT_EQ(flock(check, LOCK_SH), 0);
+  const std::jthread checker([check] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    close(check);
+  });
   EXPECT_THAT(DataLock::Take(directory.path()), IsOk());
 }
 
