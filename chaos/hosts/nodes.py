@@ -243,7 +243,7 @@ class Node(Member):
     @contextlib.contextmanager
     def without_descriptors(self):
         """While the block runs, the process gets no new file descriptors. It may stop if its log needs one."""
-        pid, self._may_fail = self._process.pid, True
+        pid, could_fail, self._may_fail = self._process.pid, self._may_fail, True
         # Right after a start, the launchers and the loader need descriptors. Only the node itself has several threads.
         deadline = time.monotonic() + 5
         while len(os.listdir(f"/proc/{pid}/task")) == 1 and time.monotonic() < deadline:
@@ -257,7 +257,7 @@ class Node(Member):
         finally:
             if self.runs():
                 resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
-                self._may_fail = False
+                self._may_fail = could_fail or self._disk_fails
             elif self._process.returncode != _ERROR_EXIT:
                 self._has_crashed = True
 
@@ -287,20 +287,17 @@ class Node(Member):
 
     def crashed(self):
         """Returns whether a process of this node has crashed. Signals and failures that tests cause do not count."""
-        if (self._process.poll() not in (None, 0, -signal.SIGKILL, -signal.SIGTERM) and not self._may_fail
-                and not self._has_stopped_at_damage()):
+        status = self._process.poll()
+        is_excused = status == _ERROR_EXIT and (self._may_fail or self._has_stopped_at_damage())
+        if status not in (None, 0, -signal.SIGKILL, -signal.SIGTERM) and not is_excused:
             self._has_crashed = True
         return self._has_crashed
 
     def _has_stopped_at_damage(self):
-        if not self.has_damaged_files or self._process.returncode != _ERROR_EXIT:
+        if not self.has_damaged_files:
             return False
         last_run = self._log.read_text(errors="replace").rpartition('"event":"config.read"')[2]
         return '"event":"disk.failed","reason":"DATA_LOSS' in last_run
-
-    def count_starts(self):
-        """Returns how often the node has opened its data."""
-        return self._log.read_text(errors="replace").count('"event":"node.started"')
 
     def serves(self):
         """Returns whether the node is ready for clients, according to its health check."""
