@@ -29,7 +29,8 @@ std::array<RenameMarks::Mark, 2> RenameMarks::MarksOf(const std::string& cluster
   const std::string exchange = absl::StrFormat(
       "federation: renamed %016x",
       broker::StableHash(absl::StrCat(link_.cluster_id, "\n", QueueOf(cluster_name))));
-  return {{{cluster_name, exchange}, {cluster_name, exchange + " 2"}}};
+  const std::string twin = exchange + " 2";
+  return {{{cluster_name, exchange, twin}, {cluster_name, twin, exchange}}};
 }
 
 void RenameMarks::MarkAsReplaced(const std::string& new_name, Next next) {
@@ -66,7 +67,6 @@ void RenameMarks::Check(const Renames& renames, Next next) {
     if (!std::ranges::contains(names, name)) names.push_back(name);
   }
   names.push_back(link_.federation_name);
-  // A twin is checked before its mark, because earlier versions have bound only the mark.
   std::vector<Mark> marks;
   for (const std::string& name : names) marks.append_range(MarksOf(name));
   CheckMarks(std::move(marks), "", std::move(next));
@@ -86,22 +86,26 @@ void RenameMarks::CheckMarks(std::vector<Mark> marks, std::string found, Next ne
 }
 
 // Only a retirement creates the first mark of a name, because another cluster may still have it.
-void RenameMarks::CheckMark(const Mark& checked, LinkChannels::Found found) {
-  const auto& [name, mark] = checked;
-  commands_.FindExchange(
-      mark, [this, name, mark, found = std::move(found)](const MarkReply& reply) mutable {
-        const bool binds = name != link_.federation_name &&
-                           (reply.ok() || std::ranges::contains(renames_->retired, name));
-        auto finish = [this, mark, binds, found = std::move(found)](bool has_second) mutable {
-          if (!binds) return found(has_second);
-          Bind(mark, QueueOf(link_.federation_name),
-               [has_second, found = std::move(found)]() mutable { found(has_second); });
-        };
-        if (!reply.ok()) return finish(false);
-        std::vector<std::string> known = renames_->retiring;
-        known.push_back(link_.federation_name);
-        FindSecondQueue(mark, std::move(known), std::move(finish));
-      });
+void RenameMarks::CheckMark(const Mark& mark, LinkChannels::Found found) {
+  auto check = [this, mark, found = std::move(found)](const MarkReply& reply) mutable {
+    const std::string queue = QueueOf(link_.federation_name);
+    const bool binds = mark.cluster_name != link_.federation_name &&
+                       (reply.ok() || std::ranges::contains(renames_->retired, mark.cluster_name));
+    auto finish = [this, mark, queue, binds, found = std::move(found)](bool has_second) mutable {
+      if (!binds) return found(has_second);
+      Bind(mark.exchange, queue,
+           [has_second, found = std::move(found)]() mutable { found(has_second); });
+    };
+    if (!reply.ok()) return finish(false);
+    auto search = [this, mark, finish = std::move(finish)]() mutable {
+      std::vector<std::string> known = renames_->retiring;
+      known.push_back(link_.federation_name);
+      FindSecondQueue(mark.exchange, std::move(known), std::move(finish));
+    };
+    if (!binds) return search();
+    Bind(mark.partner, queue, std::move(search));
+  };
+  commands_.FindExchange(mark.exchange, std::move(check));
 }
 
 // A user who may not use the mark gets ACCESS_REFUSED, and could not have bound a queue either.

@@ -30,7 +30,7 @@ namespace warren::federation {
 // that fails, a second queue is bound. The link can report that, but cannot find the queue.
 //
 // The link may die before it has bound its queue again. So each mark has a twin, whose name ends
-// with " 2", and which is checked separately.
+// with " 2". The link binds the one before it checks the other.
 //
 // Threads: the links' thread. This object must live until all connections have closed.
 class RenameMarks {
@@ -57,6 +57,7 @@ class RenameMarks {
   struct Mark {
     std::string cluster_name;
     std::string exchange;
+    std::string partner;  // The twin of a first mark, and the reverse.
   };
 
   std::string QueueOf(const std::string& cluster_name) const;
@@ -64,7 +65,7 @@ class RenameMarks {
   void Bind(const std::string& mark, const std::string& queue, Next next);
   // `found` is a mark with a second queue among those checked so far, or empty.
   void CheckMarks(std::vector<Mark> marks, std::string found, Next next);
-  void CheckMark(const Mark& checked, LinkChannels::Found found);
+  void CheckMark(const Mark& mark, LinkChannels::Found found);
   // Calls `found` with whether other queues than those of `names` are bound to `mark`.
   void FindSecondQueue(const std::string& mark, std::vector<std::string> names,
                        LinkChannels::Found found);

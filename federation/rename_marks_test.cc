@@ -1,6 +1,8 @@
 #include "federation/rename_marks.h"
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
 
@@ -60,6 +62,38 @@ class RenameMarksTest : public ::testing::Test {
   }
   size_t CountUpstreamExchanges() {
     return east_.server.directory.catalog().state().FindVhost("/")->exchanges.size();
+  }
+
+  enum class Which { kFirst, kTwin };
+  void DeleteMark(Which which) {
+    std::vector<std::string> marks;
+    for (const auto& [name, exchange] :
+         east_.server.directory.catalog().state().FindVhost("/")->exchanges) {
+      if (name.starts_with("federation: renamed") &&
+          name.ends_with(" 2") == (which == Which::kTwin))
+        marks.push_back(name);
+    }
+    ASSERT_EQ(marks.size(), 1u);
+    east_.client->Call<amqp::ExchangeDeleteOk>(1, amqp::ExchangeDelete{.exchange = marks.front()});
+  }
+  // Expects that an undone rename is reported, wherever the last check has stopped.
+  void InterruptEachTurnOfACheck(const std::function<void()>& before_check) {
+    RenameTo("b");
+    for (size_t turns = 1; turns < 200; ++turns) {
+      StartAs("b", {.retired = {"a"}, .retiring = {"a"}});
+      west_.renames.retiring.clear();
+      TestCluster::Run({&west_});
+      before_check();
+      west_.incoming.front().run->turns_left = turns;
+      west_.incoming.front().run->Pass(absl::Seconds(1));
+      const bool has_ended = west_.incoming.front().run->turns_left > 0;
+      StartAs("a");
+      ASSERT_TRUE(Reports()) << "after " << turns << " turns";
+      if (!has_ended) continue;
+      EXPECT_GT(turns, 5u) << "there was no check";
+      return;
+    }
+    ADD_FAILURE() << "the check has not ended";
   }
 
   TestCluster east_{"east"};
@@ -138,21 +172,16 @@ TEST_F(RenameMarksTest, ACheckKeepsTheMarkOfTheOwnQueue) {
 }
 
 TEST_F(RenameMarksTest, AnInterruptedCheckKeepsAMark) {
-  RenameTo("b");
-  for (size_t turns = 1; turns < 200; ++turns) {
-    StartAs("b", {.retired = {"a"}, .retiring = {"a"}});
-    west_.renames.retiring.clear();
-    TestCluster::Run({&west_});
-    west_.incoming.front().run->turns_left = turns;
-    west_.incoming.front().run->Pass(absl::Seconds(1));
-    const bool has_ended = west_.incoming.front().run->turns_left > 0;
-    StartAs("a");
-    ASSERT_TRUE(Reports()) << "after " << turns << " turns";
-    if (!has_ended) continue;
-    EXPECT_GT(turns, 5u) << "there was no check";
-    return;
-  }
-  ADD_FAILURE() << "the check has not ended";
+  InterruptEachTurnOfACheck([] {});
+}
+
+// An earlier interruption may have left only one of the two.
+TEST_F(RenameMarksTest, AnInterruptedCheckKeepsAMarkWithoutItsTwin) {
+  InterruptEachTurnOfACheck([this] { DeleteMark(Which::kTwin); });
+}
+
+TEST_F(RenameMarksTest, AnInterruptedCheckKeepsATwinWithoutItsMark) {
+  InterruptEachTurnOfACheck([this] { DeleteMark(Which::kFirst); });
 }
 
 TEST_F(RenameMarksTest, RenamingBackIsNotReported) {
