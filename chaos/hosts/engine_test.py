@@ -200,10 +200,10 @@ class NodeTest(unittest.TestCase):
                                         inside=lambda _: [], has_proxies=False)
         start, damage = '{"event":"config.read"}\n', '{"event":"disk.failed","reason":"DATA_LOSS: a checksum"}\n'
 
-        def crashed(log=start + damage, code=1, is_planted=True):
+        def crashed(log=start + damage, code=1, is_planted=True, may_fail=False):
             with tempfile.TemporaryDirectory() as folder:
                 node = nodes.Node(folder, 1, network, None, {}, nodes.Machine())
-                node.has_damaged_files = is_planted
+                node.has_damaged_files, node._may_fail = is_planted, may_fail
                 node._process = types.SimpleNamespace(poll=lambda: code, returncode=code)
                 node._log.write_text(log)
                 return node.crashed()
@@ -211,11 +211,14 @@ class NodeTest(unittest.TestCase):
         self.assertFalse(crashed())
         self.assertTrue(crashed(is_planted=False))
         self.assertTrue(crashed(code=-6))
+        self.assertFalse(crashed(is_planted=False, may_fail=True))
+        self.assertTrue(crashed(code=-6, may_fail=True))
         self.assertTrue(crashed(log=start + damage + start))
         self.assertTrue(crashed(log=start + damage.replace("DATA_LOSS", "INTERNAL")))
 
     def test_a_node_that_has_just_started_keeps_its_descriptors_until_it_is_loaded(self):
         node = nodes.Node.__new__(nodes.Node)
+        node._may_fail = node._disk_fails = False
         program = "import sys, threading; threading.Thread(target=sys.stdin.read).start()"
         node._process = self.enterContext(subprocess.Popen(
             ["sh", "-c", 'sleep 0.2; exec "$0" -c "$1"', sys.executable, program], stdin=subprocess.PIPE))
