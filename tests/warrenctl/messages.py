@@ -67,7 +67,8 @@ class MessageCase(unittest.TestCase):
     def start_redrive(self, node, *options):
         """Returns the running command when it has reported progress."""
         process = self.enterContext(subprocess.Popen(
-            [programs.path("warrenctl"), "-n", node.data, "redrive", "-p", self.vhost, "dead", *options],
+            ["env", "--default-signal=INT",  # The background jobs of a script ignore it.
+             programs.path("warrenctl"), "-n", node.data, "redrive", "-p", self.vhost, "dead", *options],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
         line = process.stdout.readline()
