@@ -261,10 +261,11 @@ absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
     rounds_.TakeNumber();
     if (!MakeRoom(first->frame) || !WriteFrame(std::move(first), LogStep::kSeal)) {
       const absl::Status failed = failure();
-      return !failed.ok() ? failed
-                          : absl::ResourceExhaustedError(absl::StrCat(
-                                "log: not enough disk space in ", config_.directory,
-                                " for a segment of ", config_.segment_bytes, " bytes"));
+      return !failed.ok()
+                 ? failed
+                 : absl::ResourceExhaustedError(absl::StrCat(
+                       "log: not enough disk space in ", config_.directory, " for a segment of ",
+                       config_.segment_bytes, " bytes, or too many open files"));
     }
     WARREN_RETURN_IF_ERROR(watermark_.file->Write({.log_id = log_id_, .frame = number}));
     watermark_.value = number;
