@@ -5,18 +5,16 @@
 #include <poll.h>
 #include <pthread.h>
 #include <pwd.h>
-#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <stop_token>
 #include <system_error>
 #include <utility>
 
@@ -145,29 +143,25 @@ int Signals::Wait(absl::Duration at_most) const {
 
 void Signals::Wake() { kill(getpid(), kWake); }
 
-EndAtSignal::EndAtSignal(std::function<void()> before) : over_(eventfd(0, EFD_CLOEXEC)) {
-  sigset_t ends = {};
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  sigaddset(&ends, SIGINT);
-  signals_ = signalfd(-1, &ends, SFD_CLOEXEC);
-  thread_ = std::thread([this, before = std::move(before)] {
-    std::array<pollfd, 2> both = {{{.fd = signals_, .events = POLLIN, .revents = 0},
-                                   {.fd = over_, .events = POLLIN, .revents = 0}}};
-    while (poll(both.data(), both.size(), -1) < 0 && errno == EINTR) {
-    }
-    if (both[0].revents == 0) return;
-    before();
-    std::_Exit(0);
-  });
-}
-
-EndAtSignal::~EndAtSignal() {
-  eventfd_write(over_, 1);
-  thread_.join();
-  close(signals_);
-  close(over_);
-}
+// Needs no file descriptor: a start that fails for lack of them must still end.
+EndAtSignal::EndAtSignal(std::function<void()> before)
+    : thread_([before = std::move(before)](const std::stop_token& over) {
+        constexpr timespec kInterval = {.tv_sec = 0, .tv_nsec = 10'000'000};
+        sigset_t ends = {};
+        sigemptyset(&ends);
+        sigaddset(&ends, SIGTERM);
+        sigaddset(&ends, SIGINT);
+        while (!over.stop_requested()) {
+          const int number = sigtimedwait(&ends, nullptr, &kInterval);
+          if (number < 0) continue;
+          if (over.stop_requested()) {  // The signal is for whoever waits next.
+            kill(getpid(), number);
+            return;
+          }
+          before();
+          std::_Exit(0);
+        }
+      }) {}
 
 EndAfter::EndAfter(absl::Duration timeout, std::function<void()> before) {
   thread_ = std::thread([this, timeout, before = std::move(before)] {

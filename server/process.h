@@ -68,14 +68,9 @@ class Signals {
 class EndAtSignal {
  public:
   explicit EndAtSignal(std::function<void()> before);
-  ~EndAtSignal();
-  EndAtSignal(const EndAtSignal&) = delete;
-  EndAtSignal& operator=(const EndAtSignal&) = delete;
 
  private:
-  int signals_ = -1;
-  int over_ = -1;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 // Ends the process with status 1 if the object still exists after `timeout`. For operations that

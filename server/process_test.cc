@@ -66,6 +66,22 @@ TEST(EndAtSignalDeathTest, LaterSignalsAreDelivered) {
   EXPECT_EXIT(wait_for_both(), ::testing::ExitedWithCode(3), "");
 }
 
+TEST(EndAtSignalDeathTest, WorkEndsWithoutFreeDescriptors) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto work = [] {
+    alarm(20);
+    rlimit limit = {};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    limit.rlim_cur = 3;
+    setrlimit(RLIMIT_NOFILE, &limit);
+    {
+      const EndAtSignal end_at_signal([] {});
+    }
+    std::_Exit(3);
+  };
+  EXPECT_EXIT(work(), ::testing::ExitedWithCode(3), "");
+}
+
 TEST(SignalsDeathTest, SignalWakesTheWaitingThread) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto wait = [] {
