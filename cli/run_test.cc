@@ -62,6 +62,14 @@ TEST(CliRunTest, StoppedNodeExitsWith69) {
                                HasSubstr("-n DIRECTORY")));
 }
 
+TEST(CliRunTest, StopDoesNotClaimThatARemoteProcessHasEnded) {
+  const Ended ended =
+      RunHere({"stop", "--idempotent", "-n", "127.0.0.1:1", "--tls-ca-cert-file", "/dev/null",
+               "--tls-cert-file", "/dev/null", "--tls-key-file", "/dev/null"});
+  EXPECT_EQ(ended.code, 0);
+  EXPECT_THAT(ended.out + ended.err, HasSubstr("check on its machine"));
+}
+
 TEST(CliRunTest, DryRunOnlyChecksTheCommandLine) {
   EXPECT_EQ(RunHere({"delete_queue", "q", "--dry-run"}).code, 0);
   EXPECT_EQ(RunHere({"delete_queue", "--dry-run"}).code, 64);

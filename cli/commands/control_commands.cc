@@ -11,17 +11,23 @@ namespace {
 using Control = admin::v1::ControlAdmin::Stub;
 using ControlledNode = admin::v1::NodeAdmin::Stub;
 
+// A closed port is all that shows of a remote node. It is also closed while it starts or stops.
+void PrintStopped(const Call& call) {
+  if (call.node().where().host.empty()) return call.PrintResult(admin::v1::Done());
+  call.output().Remark("the node does not answer; check on its machine that its process has ended");
+}
+
 absl::Status StopProcess(Call& call) {
   admin::v1::Done done;
   if (call.Has("idempotent") && absl::IsUnavailable(call.node().Connect()) &&
       call.node().IsStopped()) {
-    call.PrintResult(done);
+    PrintStopped(call);
     return absl::OkStatus();
   }
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Control::Stop, admin::v1::StopRequest(), &done));
   if (call.Has("no-wait")) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(call.node().AwaitEnd());
-  call.PrintResult(done);
+  PrintStopped(call);
   return absl::OkStatus();
 }
 

@@ -357,7 +357,7 @@ absl::Status Node::Connect() {
 }
 
 bool Node::IsStopped() const {
-  if (!where_.host.empty()) return IsPortClosed(where_.host, where_.port);
+  if (!where_.host.empty()) return IsPortClosed(HostToProbe("", where_.host), where_.port);
   const std::filesystem::path given = where_.folder;
   const bool is_socket = given.filename() == kSocket;
   return process_ < 0 && !HasProcess(is_socket ? given.parent_path() : given);

@@ -176,6 +176,7 @@ TEST(CliNodeTest, ANodeHasNotStoppedWhileItsDirectoryIsLocked) {
 
 TEST(CliNodeTest, ARemoteNodeHasStoppedOnlyIfItsHostRefusesConnections) {
   EXPECT_TRUE(Node({.host = "127.0.0.1", .port = 1}, {}, absl::Seconds(1)).IsStopped());
+  EXPECT_TRUE(Node({.host = "[127.0.0.1]", .port = 1}, {}, absl::Seconds(1)).IsStopped());
   EXPECT_FALSE(Node({.host = "no..name", .port = 1}, {}, absl::Seconds(1)).IsStopped());
 }
 

@@ -34,7 +34,7 @@ int TryAddress(const addrinfo& address) {
 }
 
 // Returns 0 if an address of the host accepts the connection, otherwise an error number. A refusal
-// takes precedence, because it shows that the host was reached.
+// takes precedence over an unusable address, but not over a silent one.
 absl::StatusOr<int> TryHost(const std::string& host, uint32_t port) {
   addrinfo wanted = {};
   wanted.ai_socktype = SOCK_STREAM;
@@ -44,7 +44,8 @@ absl::StatusOr<int> TryHost(const std::string& host, uint32_t port) {
   int fault = 0;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
     const int result = TryAddress(*each);
-    if (result == 0 || fault != ECONNREFUSED) fault = result;
+    const bool keeps = fault == ETIMEDOUT || (fault == ECONNREFUSED && result != ETIMEDOUT);
+    if (result == 0 || !keeps) fault = result;
     if (fault == 0) break;
   }
   freeaddrinfo(found);

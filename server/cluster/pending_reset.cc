@@ -177,6 +177,8 @@ absl::StatusOr<std::optional<Formation>> CompleteReset(const Config& config,
   WARREN_ASSIGN_OR_RETURN(std::optional<PendingReset> start, LoadPendingReset(directory));
   if (!start) return std::optional<Formation>();
   if (!start->old_peers.empty()) {
+    // Leaving can take long, and warrenctl sees only from the lock that the node runs.
+    WARREN_ASSIGN_OR_RETURN(const log::DataLock lock, log::DataLock::Take(directory));
     const absl::Status left = LeaveCluster(config, *platform.clock, *start, platform.leave_timeout);
     if (!left.ok()) {
       platform.log.Warning("node.leave_failed", {{"why", left}});

@@ -142,6 +142,9 @@ TEST_F(PendingResetTest, NodeThatCannotLeaveItsClusterContinues) {
   ASSERT_THAT(begun, IsOk());
   EXPECT_FALSE(begun->has_value());
   EXPECT_TRUE(Has("identity"));
+  const auto lock = log::DataLock::Take(config_.node.data_dir);
+  ASSERT_THAT(lock, IsOk());
+  EXPECT_THAT(Begin(), StatusIs(absl::StatusCode::kFailedPrecondition)) << "leaving needs the lock";
 }
 
 }  // namespace
