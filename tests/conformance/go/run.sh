@@ -4,6 +4,7 @@
 set -uo pipefail
 export AMQP_URL="amqp://$AMQP_USER:$AMQP_PASSWORD@$AMQP_HOST:$AMQP_PORT/"
 export GOPATH=/usr/share/gocode GO111MODULE=off GOCACHE="$CONFORMANCE_FOLDER/go-cache"
+export CGO_ENABLED=0 # A bare Debian has no gcc.
 package=github.com/rabbitmq/amqp091-go
 integration=$GOPATH/src/$package/integration_test.go
 
