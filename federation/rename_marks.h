@@ -30,7 +30,7 @@ namespace warren::federation {
 // that fails, a second queue is bound. The link can report that, but cannot find the queue.
 //
 // The link may die before it has bound its queue again. So each mark has a twin, whose name ends
-// with " 2". The link binds the one before it checks the other.
+// with " 2". Before the link checks either of the two, it binds its queue to the other.
 //
 // Threads: the links' thread. This object must live until all connections have closed.
 class RenameMarks {
@@ -57,7 +57,7 @@ class RenameMarks {
   struct Mark {
     std::string cluster_name;
     std::string exchange;
-    std::string partner;  // The twin of a first mark, and the reverse.
+    std::string partner;  // The other exchange of the pair.
   };
 
   std::string QueueOf(const std::string& cluster_name) const;

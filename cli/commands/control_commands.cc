@@ -11,7 +11,7 @@ namespace {
 using Control = admin::v1::ControlAdmin::Stub;
 using ControlledNode = admin::v1::NodeAdmin::Stub;
 
-// A closed port is all that shows of a remote node. It is also closed while it starts or stops.
+// The process of a remote node may still run: its port is also closed during a start or a stop.
 void PrintStopped(const Call& call) {
   if (call.node().where().host.empty()) return call.PrintResult(admin::v1::Done());
   call.output().Remark("the node does not answer; check on its machine that its process has ended");

@@ -177,7 +177,7 @@ absl::StatusOr<std::optional<Formation>> CompleteReset(const Config& config,
   WARREN_ASSIGN_OR_RETURN(std::optional<PendingReset> start, LoadPendingReset(directory));
   if (!start) return std::optional<Formation>();
   if (!start->old_peers.empty()) {
-    // Leaving can take long, and warrenctl sees only from the lock that the node runs.
+    // Leaving can take long. Without the lock, warrenctl would report the node as stopped.
     WARREN_ASSIGN_OR_RETURN(const log::DataLock lock, log::DataLock::Take(directory));
     const absl::Status left = LeaveCluster(config, *platform.clock, *start, platform.leave_timeout);
     if (!left.ok()) {
