@@ -166,6 +166,8 @@ class ProcessLog {
 };
 
 ServerPlatform PlatformOf(ProcessLog& log) {
+  static const auto* const kDataLock =  // Never released: only the end of the process does that.
+      new SharedDataLock(std::make_shared<SharedDataLock::element_type>());
   return {.clock = &log.clock(),
           .agreed_clock = &log.clock(),
           .log = log.logger(),
@@ -175,10 +177,12 @@ ServerPlatform PlatformOf(ProcessLog& log) {
           .process = {.stop = [] { kill(getpid(), SIGTERM); },
                       .set_log_level = [&log](LevelMin level) { return log.SetLevel(level); },
                       .reopen_log = [&log] { return log.ReopenAsItIs(); }},
-          .failed = [logger = log.logger()](const absl::Status& status) {
-            logger.Error("disk.failed", {{"reason", status}});
-            std::_Exit(kFailed);
-          }};
+          .failed =
+              [logger = log.logger()](const absl::Status& status) {
+                logger.Error("disk.failed", {{"reason", status}});
+                std::_Exit(kFailed);
+              },
+          .data_lock = *kDataLock};
 }
 
 bool AskPassword(const std::string& admin, base::Secret* password) {

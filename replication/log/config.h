@@ -15,6 +15,9 @@ struct LogConfig {
   // Contains `log/` (segments and the watermark), `store/` (RocksDB) and `streams/` (entry files).
   // Created if missing.
   std::string directory;
+  // Set it if the caller holds the directory's DataLock for as long as the log is open. Otherwise
+  // ThreadedLog takes that lock.
+  bool is_locked_by_caller = false;
 
   // Each segment file is allocated completely. Larger segments retire later, so more of their
   // entries are dead by then; smaller ones save disk space. A multiple of 4 KiB, 1 MiB to 1 GiB. A

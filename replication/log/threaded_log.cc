@@ -146,13 +146,17 @@ class ThreadedLog::Threads {
 absl::StatusOr<std::unique_ptr<ThreadedLog>> ThreadedLog::Open(const LogConfig& config,
                                                                LogPlatform platform,
                                                                Recovery* recovery) {
-  WARREN_ASSIGN_OR_RETURN(DataLock lock, DataLock::Take(config.directory));
+  std::optional<DataLock> lock;
+  if (!config.is_locked_by_caller) {
+    WARREN_ASSIGN_OR_RETURN(lock, DataLock::Take(config.directory));
+  }
   WARREN_ASSIGN_OR_RETURN(std::unique_ptr<LogEngine> engine,
                           LogEngine::Open(config, std::move(platform), recovery));
   return std::unique_ptr<ThreadedLog>(new ThreadedLog(std::move(lock), std::move(engine), config));
 }
 
-ThreadedLog::ThreadedLog(DataLock lock, std::unique_ptr<LogEngine> engine, const LogConfig& config)
+ThreadedLog::ThreadedLog(std::optional<DataLock> lock, std::unique_ptr<LogEngine> engine,
+                         const LogConfig& config)
     : lock_(std::move(lock)),
       engine_(std::move(engine)),
       threads_(std::make_unique<Threads>(engine_.get(), config)) {}

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -47,10 +48,11 @@ class ThreadedLog final : public LogStore {
 
  private:
   class Threads;
-  ThreadedLog(DataLock lock, std::unique_ptr<LogEngine> engine, const LogConfig& config);
+  ThreadedLog(std::optional<DataLock> lock, std::unique_ptr<LogEngine> engine,
+              const LogConfig& config);
 
   // Released last: another process must not open the log while it is being written.
-  DataLock lock_;
+  std::optional<DataLock> lock_;
   std::unique_ptr<LogEngine> engine_;
   std::unique_ptr<Threads> threads_;
 };

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "replication/log/disk/data_lock.h"
 #include "replication/transport/grpc/over_grpc.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/peer_call_service.h"
@@ -46,7 +45,6 @@ NewNode::NewNode(const Config* config, FormationPlatform platform)
               platform_.clock->Now()) {}
 
 absl::StatusOr<Formation> NewNode::Form(const std::function<absl::Status()>& waits) {
-  WARREN_ASSIGN_OR_RETURN(const log::DataLock lock, log::DataLock::Take(config_.node.data_dir));
   LookUp();
   if (!Step()) {
     WARREN_RETURN_IF_ERROR(waits());

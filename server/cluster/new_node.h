@@ -24,8 +24,8 @@ class NewNode {
   NewNode(const Config* config, FormationPlatform platform);
 
   // Waits without a timeout, and logs the reason every few seconds. Calls `waits` before it waits
-  // for the first time, and returns its error. Also fails if the port or the data directory is in
-  // use, but never because of another node.
+  // for the first time, and returns its error. Also fails if the port is in use, but never because
+  // of another node.
   absl::StatusOr<Formation> Form(const std::function<absl::Status()>& waits);
 
   // See cluster::ClusterFinder.

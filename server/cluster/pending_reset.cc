@@ -16,7 +16,6 @@
 #include "base/status_macros.h"
 #include "proto/admin.pb.h"
 #include "replication/host/identity.h"
-#include "replication/log/disk/data_lock.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/log/disk/replace_file.h"
 #include "server/cluster/peer_admin_clients.h"
@@ -134,7 +133,6 @@ absl::StatusOr<std::optional<PendingReset>> LoadPendingReset(const std::string& 
 }
 
 absl::Status WipeNode(const std::string& directory) {
-  WARREN_ASSIGN_OR_RETURN(const log::DataLock lock, log::DataLock::Take(directory));
   log::PosixFileSystem files;
   for (const char* const name : kFolders) {
     WARREN_RETURN_IF_ERROR(Empty(&files, absl::StrCat(directory, "/", name)));
@@ -177,8 +175,6 @@ absl::StatusOr<std::optional<Formation>> CompleteReset(const Config& config,
   WARREN_ASSIGN_OR_RETURN(std::optional<PendingReset> start, LoadPendingReset(directory));
   if (!start) return std::optional<Formation>();
   if (!start->old_peers.empty()) {
-    // Leaving can take long. Without the lock, warrenctl would report the node as stopped.
-    WARREN_ASSIGN_OR_RETURN(const log::DataLock lock, log::DataLock::Take(directory));
     const absl::Status left = LeaveCluster(config, *platform.clock, *start, platform.leave_timeout);
     if (!left.ok()) {
       platform.log.Warning("node.leave_failed", {{"why", left}});

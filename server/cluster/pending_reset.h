@@ -35,8 +35,8 @@ absl::Status RemovePendingReset(const std::string& directory);  // Succeeds if t
 // Returns DATA_LOSS if the file is damaged.
 absl::StatusOr<std::optional<PendingReset>> LoadPendingReset(const std::string& directory);
 
-// Deletes the node's data from the directory, and no other files. Returns FAILED_PRECONDITION if a
-// process is using it.
+// Deletes the node's data from the directory, and no other files. Requires: the caller holds the
+// directory's lock.
 absl::Status WipeNode(const std::string& directory);
 
 // Asks the other nodes to remove this node from their cluster. Succeeds if it is not a member.
@@ -47,7 +47,7 @@ absl::Status LeaveCluster(const Config& config, const base::Clock& clock, const 
 // Call at startup, before any data is read. If a reset is pending, completes it and returns the
 // cluster of the new node. Otherwise returns nullopt, and the node continues with its data. Also
 // returns nullopt if the old node cannot leave its cluster, for example because the others have no
-// majority without it.
+// majority without it. Requires: the caller holds the lock of the data directory.
 absl::StatusOr<std::optional<Formation>> CompleteReset(const Config& config,
                                                        const FormationPlatform& platform);
 

@@ -8,7 +8,6 @@
 #include "gtest/gtest.h"
 
 #include "replication/host/identity.h"
-#include "replication/log/disk/data_lock.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "tests/support/status_matchers.h"
 
@@ -105,7 +104,7 @@ TEST_F(PendingResetTest, ResetDeletesOnlyTheOldNodesData) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_)) {
     left.push_back(entry.path().filename());
   }
-  EXPECT_THAT(left, UnorderedElementsAre("fresh-start", "lock", "log", "own.pem"));
+  EXPECT_THAT(left, UnorderedElementsAre("fresh-start", "log", "own.pem"));
 }
 
 // The process was stopped after the reset and before the new node served clients.
@@ -118,15 +117,6 @@ TEST_F(PendingResetTest, DataOfTheNewNodeIsKept) {
   ASSERT_TRUE(begun->has_value());
   EXPECT_EQ((*begun)->peers, Joined().peers);
   EXPECT_TRUE(Has("log/1"));
-}
-
-TEST_F(PendingResetTest, RunningNodeIsNotWiped) {
-  BeNode(kOld);
-  const auto lock = log::DataLock::Take(config_.node.data_dir);
-  ASSERT_THAT(lock, IsOk());
-  ASSERT_THAT(SavePendingReset(config_.node.data_dir, {.becomes = Joined()}), IsOk());
-  EXPECT_THAT(Begin(), StatusIs(absl::StatusCode::kFailedPrecondition));
-  EXPECT_TRUE(Has("identity"));
 }
 
 // The other nodes may need this node's vote before they can remove it.
@@ -142,9 +132,6 @@ TEST_F(PendingResetTest, NodeThatCannotLeaveItsClusterContinues) {
   ASSERT_THAT(begun, IsOk());
   EXPECT_FALSE(begun->has_value());
   EXPECT_TRUE(Has("identity"));
-  const auto lock = log::DataLock::Take(config_.node.data_dir);
-  ASSERT_THAT(lock, IsOk());
-  EXPECT_THAT(Begin(), StatusIs(absl::StatusCode::kFailedPrecondition)) << "leaving needs the lock";
 }
 
 }  // namespace

@@ -149,6 +149,10 @@ absl::Status RunningServer::OpenPorts() {
 
 absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_, *platform_.settings));
+  const std::string data_label = DescribeDataDirectory(config_, *platform_.settings);
+  if (std::optional<log::DataLock>& lock = *platform_.data_lock; !lock.has_value()) {
+    WARREN_ASSIGN_OR_RETURN(lock, log::DataLock::Take(config_.node.data_dir), data_label);
+  }
   // The machine's clock has stamped the files.
   const std::optional<std::string> why_restored =
       SuspectRestore(config_.node.data_dir, base::SystemClock().WallNow());
@@ -173,6 +177,7 @@ absl::Status RunningServer::OpenBroker() {
     node.waiters.push_back(shard.loop.get());
   }
   replication::NodeConfig node_config = NodeConfigOf(config_);
+  node_config.log.is_locked_by_caller = true;
   PlantBug(platform_.planted_bug, &broker_config, &node_config);
   WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed,
                           CompleteReset(config_, MakeFormationPlatform()));
@@ -183,7 +188,7 @@ absl::Status RunningServer::OpenBroker() {
     }
     WARREN_RETURN_IF_ERROR(EnterCluster(*formed, &broker_config, &node_config, &node));
   }
-  broker_config.data_label = DescribeDataDirectory(config_, *platform_.settings);
+  broker_config.data_label = data_label;
   WARREN_ASSIGN_OR_RETURN(broker_, broker::Broker::Open(std::move(broker_config),
                                                         std::move(node_config), std::move(node)));
   WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -12,6 +13,7 @@
 #include "base/clock.h"
 #include "base/logging/logger.h"
 #include "base/secret.h"
+#include "replication/log/disk/data_lock.h"
 #include "server/admin/process_control.h"
 #include "server/config/config.h"
 #include "server/config/settings_in_force.h"
@@ -21,6 +23,10 @@
 namespace warren::server {
 
 class AuditLog;
+
+// Empty until a server locks its data directory. warrenctl reports a node as stopped when that lock
+// is free. So warrend keeps it until the process ends, and passes it to each server that it starts.
+using SharedDataLock = std::shared_ptr<std::optional<log::DataLock>>;
 
 struct ServerPlatform {
   const base::Clock* clock = nullptr;
@@ -40,6 +46,7 @@ struct ServerPlatform {
   // Called by Server::Stop() if it needs more time to save messages. May be null.
   std::function<void()> prolongs_stop{};
   std::shared_ptr<LoopHeartbeats> heartbeats = std::make_shared<LoopHeartbeats>();
+  SharedDataLock data_lock = std::make_shared<SharedDataLock::element_type>();
   std::string planted_bug{};  // See planted_bug.h.
 };
 

@@ -7,7 +7,6 @@
 #include "server/admin/services/waiting_admin.h"
 #include "server/cluster/new_node.h"
 #include "server/logging/audit_log.h"
-#include "server/node/data_directory.h"
 #include "server/node/running_server.h"
 #include "server/node/translate.h"
 
@@ -19,10 +18,8 @@ absl::StatusOr<Formation> RunningServer::FormCluster() {
   Register(Registration::Role::kNewNode);
   const auto node = std::make_shared<NewNode>(&config_, MakeFormationPlatform());
   SetWhyNotStarted([node] { return node->WhyWaiting(); });
-  auto formed = node->Form(
+  return node->Form(
       [this, &node] { return OpenWaitingAdmin([node] { return node->CreateWithoutMissing(); }); });
-  if (!absl::IsFailedPrecondition(formed.status())) return formed;
-  return base::Annotate(formed.status(), DescribeDataDirectory(config_, *platform_.settings));
 }
 
 void RunningServer::Register(Registration::Role role) {

@@ -212,6 +212,21 @@ TEST_F(ServerTest, DataDirectoryInUseIsAnError) {
                                      HasSubstr("stop that process"))));
 }
 
+TEST_F(ServerTest, ResetDoesNotWipeADirectoryInUse) {
+  ASSERT_THAT(Start(), IsOk());
+  const Formation other{.cluster = "other", .node = replication::NodeId(7), .peers = {}};
+  ASSERT_THAT(SavePendingReset(config_.node.data_dir, {.becomes = other}), IsOk());
+  EXPECT_THAT(Server::Start(config_, Platform()), StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_TRUE(std::filesystem::exists(folder_ / "identity"));
+}
+
+TEST_F(ServerTest, CallerKeepsTheLockBetweenTwoServers) {
+  const ServerPlatform platform = Platform();
+  ASSERT_THAT(Server::Start(config_, platform), IsOk());
+  EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_THAT(Server::Start(config_, platform), IsOk());
+}
+
 TEST_F(ServerTest, DefinitionErrorsDoNotNameTheDataDirectory) {
   std::filesystem::create_directories(folder_);
   config_.definitions.load_file = (folder_ / "d.json").string();

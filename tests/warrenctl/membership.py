@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import fcntl
 import json
 import pathlib
 import shutil
@@ -269,6 +270,14 @@ class MembershipTest(unittest.TestCase):
             purged = client.ask("queue.purge", {"queue": "kept"})
             self.assertEqual(purged.fields.get("message-count"), 1, purged)
             client.close()
+
+    def test_the_directory_stays_locked_during_a_reset(self):
+        """Otherwise `stop --idempotent` would report the node as stopped, and another process could start there."""
+        self.b.ctl("join_cluster", self.a.peer_address)
+        with open(pathlib.Path(self.b.data, "lock"), "rb") as lock, self.resetting(self.b) as command_runs:
+            while command_runs():
+                self.assertRaises(BlockingIOError, fcntl.flock, lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        self.assertEqual(self.members(self.b), {"b": True})
 
     @contextlib.contextmanager
     def resetting(self, node):
