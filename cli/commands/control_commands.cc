@@ -18,13 +18,12 @@ void PrintStopped(const Call& call) {
 }
 
 absl::Status StopProcess(Call& call) {
-  admin::v1::Done done;
   if (call.Has("idempotent") && absl::IsUnavailable(call.node().Connect()) &&
       call.node().IsStopped()) {
     PrintStopped(call);
     return absl::OkStatus();
   }
-  WARREN_RETURN_IF_ERROR(call.node().Ask(&Control::Stop, admin::v1::StopRequest(), &done));
+  WARREN_RETURN_IF_ERROR(call.node().Stop());
   if (call.Has("no-wait")) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(call.node().AwaitEnd());
   PrintStopped(call);

@@ -363,6 +363,20 @@ bool Node::IsStopped() const {
   return process_ < 0 && !HasProcess(is_socket ? given.parent_path() : given);
 }
 
+absl::Status Node::Stop() {
+  const bool is_local = where_.host.empty();
+  for (bool has_run = false;; has_run = true) {
+    admin::v1::Done done;
+    const absl::Status answer = Ask(&admin::v1::ControlAdmin::Stub::Stop, {}, &done);
+    if (!is_local || !(absl::IsUnavailable(answer) || absl::IsCancelled(answer))) return answer;
+    Disconnect();
+    // A starting node can end before its answer has left.
+    if (IsStopped()) return has_run || !name_.empty() ? absl::OkStatus() : answer;
+    std::this_thread::sleep_for(kLookInterval);
+    if (std::chrono::steady_clock::now() >= deadline_) return answer;
+  }
+}
+
 absl::Status Node::AwaitReady() {
   std::string why;
   while (std::chrono::steady_clock::now() < deadline_) {

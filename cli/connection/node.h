@@ -92,6 +92,9 @@ class Node {
   void Disconnect();  // The next request connects again.
   // Returns whether the node is not running. Requires: Connect() has failed.
   bool IsStopped() const;
+  // Asks the node to stop. A node on this machine that is starting or stopping does not answer; it
+  // is asked until it answers or has ended.
+  absl::Status Stop();
   // Waits until the node has restarted after a reset, with this new id, and accepts clients.
   absl::Status AwaitRestart(uint64_t id);
   // Waits until the node accepts clients. It need not be running yet.

@@ -1,6 +1,7 @@
 """Tests of commands that control a node's process, change its settings at run time, or manage
 plugins."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -76,6 +77,21 @@ class ControlTest(unittest.TestCase):
             node.ctl("stop", code=69)
             node.ctl("stop", "--idempotent")
             node.ctl("wait", "no-such-file", "-t", "0.1", code=75)
+
+    def test_stop_waits_for_a_node_that_does_not_listen(self):
+        """A node has no socket while it recovers its data, and while it stops."""
+        for options, listens_again in ((), True), (("--idempotent",), True), (("--idempotent",), False):
+            with Node() as node, concurrent.futures.ThreadPoolExecutor() as pool:
+                socket = pathlib.Path(node.data, "admin.sock")
+                hidden = socket.rename(socket.with_name("hidden"))
+                said = pool.submit(node.ctl, "stop", *options)
+                self.assertRaises(TimeoutError, said.result, 0.5)
+                if listens_again:
+                    hidden.rename(socket)
+                else:
+                    node.group.process.terminate()
+                self.assertIn("stopped", said.result())
+                self.assertEqual(node.group.process.wait(TIMEOUT), 0)
 
     def test_limits_change_at_once(self):
         self.ctl("set_vm_memory_high_watermark", "0")
