@@ -74,9 +74,7 @@ std::vector<LocalNode> FindLocalNodes() {
        each.increment(error)) {
     if (!IsServer(each->path()) || !IsTrusted(each->path())) continue;
     const std::string directory = DataDirectoryOf(each->path());
-    if (directory.empty()) continue;
-    LocalNode node = ReadLocalNode(directory);
-    if (!node.name.empty()) nodes.push_back(std::move(node));
+    if (!directory.empty()) nodes.push_back(ReadLocalNode(directory));
   }
   std::sort(nodes.begin(), nodes.end(), [](const LocalNode& a, const LocalNode& b) {
     return a.data_directory < b.data_directory;
@@ -87,7 +85,8 @@ std::vector<LocalNode> FindLocalNodes() {
 bool AreOneCluster(const std::vector<LocalNode>& nodes) {
   if (nodes.size() <= 1) return !nodes.empty();
   return std::all_of(nodes.begin(), nodes.end(), [&](const LocalNode& node) {
-    return node.cluster == nodes.front().cluster && node.cluster != kNoCluster;
+    return node.cluster == nodes.front().cluster && !node.cluster.empty() &&
+           node.cluster != kNoCluster;
   });
 }
 

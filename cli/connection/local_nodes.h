@@ -12,7 +12,8 @@ struct LocalNode {
   friend bool operator==(const LocalNode&, const LocalNode&) = default;
 };
 
-// Returns the nodes on this machine that run as the current user or root.
+// Returns the nodes on this machine that run as the current user or root. A node that has not
+// found its cluster yet has no name.
 std::vector<LocalNode> FindLocalNodes();
 
 // Reads the node's identity from its data directory (docs/formats/identity.md). The name is empty

@@ -1,8 +1,10 @@
 """Tests of how nodes without data find their cluster, and of what waiting nodes report."""
 
+import subprocess
 import tempfile
 import unittest
 
+from tests.harness import programs
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.warrenctl.queues import QUORUM, messages, publish
@@ -76,6 +78,15 @@ class FormationTest(WithThreeSeeds):
         a.await_ready()
         self.assertEqual(self.members(a), ["a", "b", "c"])
         await_that(lambda: messages(a) == {"kept": 1}, "the queue is there")
+
+    def test_waiting_nodes_are_found_without_their_directory(self):
+        """Otherwise `stop` would choose another node of the machine, or say that none is running."""
+        nodes = self.launch("a"), self.launch("b")
+        for node in nodes:
+            self.await_reason(node, f"No answer from {self.addresses['c']}")
+        said = subprocess.run([programs.path("warrenctl"), "ping"], text=True, capture_output=True, check=False).stderr
+        for node in nodes:
+            self.assertIn(f"-n {node.data}", said)
 
     def test_a_waiting_node_names_the_missing_ones_and_creates_without_them(self):
         a, b = self.launch("a"), self.launch("b")
