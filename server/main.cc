@@ -165,9 +165,22 @@ class ProcessLog {
   std::unique_ptr<AuditLog> audit_;
 };
 
-ServerPlatform PlatformOf(ProcessLog& log) {
-  static const auto* const kDataLock =  // Never released: only the end of the process does that.
+// Never destroyed: only the end of the process releases the lock.
+const SharedDataLock& ProcessDataLock() {
+  static const auto* const kLock =
       new SharedDataLock(std::make_shared<SharedDataLock::element_type>());
+  return *kLock;
+}
+
+// The steps before the server's start can take long, and warrenctl must see the node meanwhile.
+// After an error, the server tries again and explains it. It also creates a missing directory.
+void LockEarly(const std::string& directory) {
+  if (access(directory.c_str(), F_OK) != 0) return;
+  absl::StatusOr<log::DataLock> lock = log::DataLock::Take(directory);
+  if (lock.ok()) *ProcessDataLock() = *std::move(lock);
+}
+
+ServerPlatform PlatformOf(ProcessLog& log) {
   return {.clock = &log.clock(),
           .agreed_clock = &log.clock(),
           .log = log.logger(),
@@ -182,7 +195,7 @@ ServerPlatform PlatformOf(ProcessLog& log) {
                 logger.Error("disk.failed", {{"reason", status}});
                 std::_Exit(kFailed);
               },
-          .data_lock = *kDataLock};
+          .data_lock = ProcessDataLock()};
 }
 
 bool AskPassword(const std::string& admin, base::Secret* password) {
@@ -396,6 +409,7 @@ int Main(int argc, const char* const* argv) {
     Complain(absl::StrCat("error: cannot run in the background: ", std::strerror(errno)));
     return kFailed;
   }
+  LockEarly(assembled.config.node.data_dir);
   const Signals signals;
   signals.Block();
   ReapOrphans();

@@ -18,12 +18,15 @@ void PrintStopped(const Call& call) {
 }
 
 absl::Status StopProcess(Call& call) {
-  if (call.Has("idempotent") && absl::IsUnavailable(call.node().Connect()) &&
-      call.node().IsStopped()) {
+  const absl::Status asked = call.node().Stop();
+  if (call.Has("idempotent") && absl::IsUnavailable(asked) && call.node().IsStopped()) {
+    // Shows a mistake in the path.
+    if (const std::string& folder = call.node().where().folder; !folder.empty())
+      call.output().Remark("no node is running with data directory " + folder);
     PrintStopped(call);
     return absl::OkStatus();
   }
-  WARREN_RETURN_IF_ERROR(call.node().Stop());
+  WARREN_RETURN_IF_ERROR(asked);
   if (call.Has("no-wait")) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(call.node().AwaitEnd());
   PrintStopped(call);
@@ -80,10 +83,11 @@ std::vector<Command> ProcessCommands() {
        .run = StartApp},
       {.name = "stop",
        .help = "Stop the node and wait until its process has exited. On another machine, wait "
-               "only until the node no longer answers.",
+               "only until the node no longer answers. If systemd or Kubernetes manages the node, "
+               "stop it there, because they can start it again.",
        .arguments = {{"pid-file", "accepted and ignored", Count::kOptional}},
        .options = {{"idempotent", "", "succeed if the node is not running"},
-                   {"no-wait", "", "do not wait until the process has exited"},
+                   {"no-wait", "", "wait only until the node has received the request"},
                    {"wait", "", "accepted and ignored"}},
        .aliases = {"shutdown"},
        .done = "the node has stopped",

@@ -134,10 +134,16 @@ std::vector<LocalNode> WithDefaultNode(std::vector<LocalNode> nodes, const std::
   return nodes;
 }
 
+// A node that waits for its cluster has only its lock.
+bool ContainsNode(const std::string& directory) {
+  if (!ReadLocalNode(directory).name.empty()) return true;
+  return access(absl::StrCat(directory, "/lock").c_str(), R_OK) == 0 && HasProcess(directory);
+}
+
 // Selects the node if --node is empty or names this machine.
 absl::StatusOr<NodeAddress> FindNodeHere(const NodeChoice& choice, const LocalNodesFn& local) {
   const NodeAddress usual{.folder = choice.data_directory};
-  if (!choice.may_be_another || !ReadLocalNode(choice.data_directory).name.empty()) return usual;
+  if (!choice.may_be_another || ContainsNode(choice.data_directory)) return usual;
   const std::vector<LocalNode> nodes = local();
   if (nodes.empty()) return usual;
   const bool is_clear = nodes.size() == 1 || (!choice.is_harmful && AreOneCluster(nodes));
@@ -364,17 +370,21 @@ bool Node::IsStopped() const {
 }
 
 absl::Status Node::Stop() {
-  const bool is_local = where_.host.empty();
-  for (bool has_run = false;; has_run = true) {
+  do {
     admin::v1::Done done;
     const absl::Status answer = Ask(&admin::v1::ControlAdmin::Stub::Stop, {}, &done);
-    if (!is_local || !(absl::IsUnavailable(answer) || absl::IsCancelled(answer))) return answer;
+    const bool is_unanswered = absl::IsUnavailable(answer) || absl::IsCancelled(answer);
+    const bool has_directory = folder_ >= 0;
+    if (!is_unanswered || !has_directory) return answer;
     Disconnect();
     // A starting node can end before its answer has left.
-    if (IsStopped()) return has_run || !name_.empty() ? absl::OkStatus() : answer;
+    const bool was_asked = !name_.empty();
+    if (IsStopped()) return was_asked ? absl::OkStatus() : answer;
     std::this_thread::sleep_for(kLookInterval);
-    if (std::chrono::steady_clock::now() >= deadline_) return answer;
-  }
+  } while (std::chrono::steady_clock::now() < deadline_);
+  return absl::DeadlineExceededError(
+      absl::StrCat("node ", ToText(), " is still running, but did not answer within ",
+                   absl::FormatDuration(timeout_), ". Try again, or send SIGTERM to its process"));
 }
 
 absl::Status Node::AwaitReady() {

@@ -67,7 +67,7 @@ class ControlTest(unittest.TestCase):
             self.assertIn("has started", node.ctl("await_startup"))
             node.group.freeze()
             try:
-                node.ctl("stop", "--idempotent", "-t", "1", code=69)
+                self.assertIn("is still running", node.ctl("stop", "--idempotent", "-t", "1", code=75))
             finally:
                 node.group.thaw()
             self.assertIn("stopped", node.ctl("stop"))
@@ -75,23 +75,34 @@ class ControlTest(unittest.TestCase):
             node.stop()
             self.assertIn("no node is running", node.ctl("ping", code=69))
             node.ctl("stop", code=69)
-            node.ctl("stop", "--idempotent")
+            self.assertIn(str(node.data), node.ctl("stop", "--idempotent"))
             node.ctl("wait", "no-such-file", "-t", "0.1", code=75)
 
     def test_stop_waits_for_a_node_that_does_not_listen(self):
         """A node has no socket while it recovers its data, and while it stops."""
-        for options, listens_again in ((), True), (("--idempotent",), True), (("--idempotent",), False):
+        for options, ends_otherwise, code in ((), False, 0), ((), True, 69), (("--idempotent",), True, 0):
             with Node() as node, concurrent.futures.ThreadPoolExecutor() as pool:
                 socket = pathlib.Path(node.data, "admin.sock")
                 hidden = socket.rename(socket.with_name("hidden"))
-                said = pool.submit(node.ctl, "stop", *options)
-                self.assertRaises(TimeoutError, said.result, 0.5)
-                if listens_again:
-                    hidden.rename(socket)
-                else:
+                said = pool.submit(node.ctl, "stop", *options, code=code)
+                self.assertIn("is still running", node.ctl("stop", *options, "-t", "0.5", code=75))
+                if ends_otherwise:
                     node.group.process.terminate()
-                self.assertIn("stopped", said.result())
+                else:
+                    hidden.rename(socket)
+                said.result()
                 self.assertEqual(node.group.process.wait(TIMEOUT), 0)
+                node.stop()
+
+    def test_a_node_is_seen_before_it_has_opened_its_log(self):
+        node = Node("slow")
+        self.addCleanup(node.close)
+        pathlib.Path(node.data).mkdir(exist_ok=True)
+        os.mkfifo(node.folder / "pipe")  # Opening it blocks.
+        node.settings["log.file"] = node.folder / "pipe"
+        node.launch()
+        self.addCleanup(node.kill)
+        await_that(lambda: node.attempt("stop", "--idempotent", "-t", "0.1").returncode == 75, "it is still running")
 
     def test_limits_change_at_once(self):
         self.ctl("set_vm_memory_high_watermark", "0")

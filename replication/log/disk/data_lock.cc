@@ -45,7 +45,8 @@ int LockExclusively(int descriptor) {
 absl::StatusOr<DataLock> DataLock::Take(const std::string& directory) {
   WARREN_RETURN_IF_ERROR(PosixFileSystem().CreateDirectories(directory));
   const std::string path = directory + "/lock";
-  const int descriptor = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+  // Follows no link, because root may call this for the directory of another user.
+  const int descriptor = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
   if (descriptor < 0) return PosixError(errno, "open", path);
   DataLock lock(descriptor);
   if (const int error = LockExclusively(descriptor); error != 0) {

@@ -52,6 +52,13 @@ TEST(DataLockTest, WaitsForAProgramThatChecksTheLock) {
   EXPECT_THAT(DataLock::Take(directory.path()), IsOk());
 }
 
+TEST(DataLockTest, DoesNotWriteThroughALink) {
+  const TempDir directory;
+  ASSERT_EQ(symlink("target", directory.File("lock").c_str()), 0);
+  EXPECT_FALSE(DataLock::Take(directory.path()).ok());
+  EXPECT_NE(access(directory.File("target").c_str(), F_OK), 0);
+}
+
 TEST(DataLockTest, CreatesTheDirectory) {
   const TempDir directory;
   EXPECT_THAT(DataLock::Take(directory.File("a/b")), IsOk());
