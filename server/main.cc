@@ -165,6 +165,15 @@ class ProcessLog {
   std::unique_ptr<AuditLog> audit_;
 };
 
+// Returns the data directory; empty if a file has set it. The node's user may be able to edit that
+// file, and must not choose which of root's files it gets.
+std::string DirectoryToGive(const Assembled& assembled) {
+  for (const EffectiveSetting& setting : assembled.effective) {
+    if (setting.key == "data_dir" && setting.origin.kind == OriginKind::kFile) return "";
+  }
+  return assembled.config.node.data_dir;
+}
+
 // Never destroyed: only the end of the process releases the lock.
 const SharedDataLock& ProcessDataLock() {
   static const auto* const kLock =
@@ -172,10 +181,9 @@ const SharedDataLock& ProcessDataLock() {
   return *kLock;
 }
 
-// The steps before the server's start can take long, and warrenctl must see the node meanwhile.
-// After an error, the server tries again and explains it. It also creates a missing directory.
+// DNS and opening the log can take long, and warrenctl must see the node meanwhile. After an
+// error, the server tries again and explains it.
 void LockEarly(const std::string& directory) {
-  if (access(directory.c_str(), F_OK) != 0) return;
   absl::StatusOr<log::DataLock> lock = log::DataLock::Take(directory);
   if (lock.ok()) *ProcessDataLock() = *std::move(lock);
 }
@@ -409,18 +417,19 @@ int Main(int argc, const char* const* argv) {
     Complain(absl::StrCat("error: cannot run in the background: ", std::strerror(errno)));
     return kFailed;
   }
-  LockEarly(assembled.config.node.data_dir);
   const Signals signals;
   signals.Block();
   ReapOrphans();
   TuneAllocator();
   TuneLibraries();
   RaiseDescriptorLimit();
-  Config config = Completed(assembled.config);
-  if (const absl::Status user = ContinueAs(config.node.user, config.node.data_dir); !user.ok()) {
+  const absl::Status user = ContinueAs(assembled.config.node.user, DirectoryToGive(assembled));
+  if (!user.ok()) {
     Complain(absl::StrCat("error: ", user.message()));
     return kFailed;
   }
+  LockEarly(assembled.config.node.data_dir);
+  Config config = Completed(assembled.config);
   // Hides the log lines of the start from the operator who types the password.
   if (makes_admin) config.log.console.level = LevelMin::kWarning;
   if (is_detached) config.log.file.enabled = true;

@@ -1,5 +1,7 @@
 #include "server/process.h"
 
+#include <dirent.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <malloc.h>
 #include <poll.h>
@@ -7,6 +9,7 @@
 #include <pwd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,8 +17,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <memory>
 #include <stop_token>
-#include <system_error>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -41,19 +45,37 @@ int PollWithoutErrors(pollfd* sockets, nfds_t count, int timeout_ms) {
   return -1;
 }
 
+// Returns -1 for a symbolic link. The user could replace any part of a path with one, and would
+// then get root's files.
+int OpenFolder(int parent, const char* name) {
+  return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+// Closes `folder`.
+void GiveTree(int folder, uid_t uid, gid_t gid, int depth_left) {
+  if (folder < 0) return;
+  static_cast<void>(!fchown(folder, uid, gid));
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(fdopendir(folder), closedir);
+  if (entries == nullptr) return static_cast<void>(close(folder));
+  while (const dirent* const entry = readdir(entries.get())) {
+    const std::string_view name = entry->d_name;
+    if (name == "." || name == "..") continue;
+    static_cast<void>(!fchownat(folder, entry->d_name, uid, gid, AT_SYMLINK_NOFOLLOW));
+    if (depth_left > 0) GiveTree(OpenFolder(folder, entry->d_name), uid, gid, depth_left - 1);
+  }
+}
+
 // Ignores errors: the start checks later whether the directory is writable, and some file systems
 // do not support owners.
 void Give(const std::filesystem::path& directory, uid_t uid, gid_t gid) {
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  const auto give = [uid, gid](const std::filesystem::path& path) {
-    static_cast<void>(!lchown(path.c_str(), uid, gid));
-  };
-  give(directory);
-  for (std::filesystem::recursive_directory_iterator each(directory, error), end;
-       !error && each != end; each.increment(error)) {
-    give(each->path());
+  constexpr int kDepthMax = 16;
+  int folder = OpenFolder(AT_FDCWD, directory.is_absolute() ? "/" : ".");
+  for (const std::filesystem::path& part : directory.relative_path()) {
+    if (folder < 0 || part.empty()) break;
+    mkdirat(folder, part.c_str(), 0777);
+    close(std::exchange(folder, OpenFolder(folder, part.c_str())));
   }
+  GiveTree(folder, uid, gid, kDepthMax);
 }
 
 }  // namespace
@@ -107,7 +129,7 @@ absl::Status ContinueAs(const std::string& user, const std::string& directory) {
   }
   const uid_t uid = entry->pw_uid;
   const gid_t gid = entry->pw_gid;
-  Give(directory, uid, gid);
+  if (!directory.empty()) Give(directory, uid, gid);
   if (initgroups(user.c_str(), gid) != 0 || setgid(gid) != 0 || setuid(uid) != 0) {
     return absl::PermissionDeniedError(
         absl::StrCat("warren.user: cannot continue as ", user, ": ", std::strerror(errno)));

@@ -113,6 +113,26 @@ TEST(ContinueAsDeathTest, RootGivesTheDirectoryToTheUser) {
   fs::remove_all(folder);
 }
 
+TEST(ContinueAsDeathTest, LinksDoNotGiveOtherFilesToTheUser) {
+  if (geteuid() != 0) GTEST_SKIP() << "it needs root";
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const fs::path folder = fs::path(::testing::TempDir()) / "continue_as_links";
+  const fs::path secret = folder / "etc" / "inner" / "secret";
+  fs::remove_all(folder);
+  fs::create_directories(secret.parent_path());
+  std::ofstream{secret} << "x";
+  fs::create_directories(folder / "home");
+  fs::create_directory_symlink("../etc", folder / "home" / "link");
+  for (const char* const data : {"home", "home/link", "home/link/", "home/link/inner"}) {
+    EXPECT_EXIT(std::_Exit(ContinueAs("nobody", folder / data).ok() ? 3 : 4),
+                ::testing::ExitedWithCode(3), "");
+    struct stat state = {};
+    ASSERT_EQ(stat(secret.c_str(), &state), 0);
+    ASSERT_EQ(state.st_uid, 0u) << data;
+  }
+  fs::remove_all(folder);
+}
+
 TEST(ContinueAsTest, UnknownUserIsAnError) {
   if (geteuid() != 0) GTEST_SKIP() << "it needs root";
   EXPECT_EQ(ContinueAs("no such user", "/nonexistent").code(), absl::StatusCode::kNotFound);

@@ -145,7 +145,9 @@ void AddNodeKeys(Keys* keys) {
   keys->push_back(std::move(data_dir));
   Key user = TextKey({"warren.user", kNode,
                       "If root starts the server, it gives the data directory to this user, and "
-                      "continues as this user. The container image sets it to rabbitmq."},
+                      "continues as this user. If a configuration file sets data_dir, or the path "
+                      "contains a symbolic link, you must change the owner yourself. The container "
+                      "image sets this key to rabbitmq."},
                      Place{&Config::node, &NodeSettings::user}, "a user of the operating system");
   user.default_text = "none";
   keys->push_back(std::move(user));
