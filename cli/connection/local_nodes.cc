@@ -26,7 +26,18 @@ bool IsServer(const fs::path& process) {
   return !error && program.starts_with("warrend");
 }
 
-// Another user could run any program as warrend, and would receive the passwords of new users.
+// In a container, root may not inspect the processes of other users, apart from their names.
+bool IsHiddenServer(const fs::path& process) {
+  std::error_code error;
+  static_cast<void>(fs::read_symlink(process / "exe", error));
+  if (error != std::errc::permission_denied) return false;
+  std::string id;
+  std::string name;
+  char state = 0;
+  std::ifstream(process / "stat") >> id >> name >> state;
+  return name == "(warrend)" && state != 'Z';
+}
+
 bool IsTrusted(const fs::path& process) {
   struct stat state = {};
   return stat(process.c_str(), &state) == 0 && (state.st_uid == geteuid() || state.st_uid == 0);
@@ -60,7 +71,8 @@ LocalNode ReadLocalNode(const std::string& data_directory) {
 // Tries the lock, because the process id in the file is useless in another container, and may be
 // stale after a start on a full disk. A starting node waits for a shared lock to end.
 bool HasProcess(const std::string& data_directory) {
-  const int lock = open((fs::path(data_directory) / "lock").c_str(), O_RDONLY | O_CLOEXEC);
+  const int lock =
+      open((fs::path(data_directory) / "lock").c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   if (lock < 0) return errno != ENOENT;
   const bool is_free = flock(lock, LOCK_SH | LOCK_NB) == 0;
   close(lock);
@@ -72,9 +84,15 @@ std::vector<LocalNode> FindLocalNodes() {
   std::error_code error;
   for (fs::directory_iterator each("/proc", error), end; !error && each != end;
        each.increment(error)) {
-    if (!IsServer(each->path()) || !IsTrusted(each->path())) continue;
-    const std::string directory = DataDirectoryOf(each->path());
-    if (!directory.empty()) nodes.push_back(ReadLocalNode(directory));
+    const bool was_trusted = IsTrusted(each->path());  // A process can change its user and program.
+    const bool is_hidden = IsHiddenServer(each->path());
+    const std::string directory = IsServer(each->path()) ? DataDirectoryOf(each->path()) : "";
+    if (!directory.empty() && was_trusted && IsTrusted(each->path())) {
+      nodes.push_back(ReadLocalNode(directory));
+    } else if (!directory.empty() || is_hidden) {
+      nodes.push_back(
+          {.data_directory = directory, .name = "", .cluster = "", .is_trusted = false});
+    }
   }
   std::sort(nodes.begin(), nodes.end(), [](const LocalNode& a, const LocalNode& b) {
     return a.data_directory < b.data_directory;

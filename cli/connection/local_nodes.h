@@ -6,14 +6,17 @@
 namespace warren::cli {
 
 struct LocalNode {
-  std::string data_directory;
+  std::string data_directory;  // Empty if this user is not allowed to find out.
   std::string name;
   std::string cluster;  // The cluster's id.
+  // The process belongs to the current user or to root. Another user could run any program as
+  // warrend, and would receive the passwords of new users.
+  bool is_trusted = true;
   friend bool operator==(const LocalNode&, const LocalNode&) = default;
 };
 
-// Returns the nodes on this machine that run as the current user or root. A node that has not
-// found its cluster yet has no name.
+// Returns the nodes on this machine that this user can see. A node has no name if it is not
+// trusted, or has not found its cluster yet.
 std::vector<LocalNode> FindLocalNodes();
 
 // Reads the node's identity from its data directory (docs/formats/identity.md). The name is empty

@@ -119,7 +119,11 @@ absl::StatusOr<int> ProbeSocket(const std::string& path, const std::string& data
 
 absl::Status SelectOne(const std::string& why, const std::vector<LocalNode>& nodes) {
   std::string text = absl::StrCat(why, ". Select one:");
-  for (const LocalNode& node : nodes) absl::StrAppend(&text, "\n  -n ", node.data_directory);
+  for (const LocalNode& node : nodes) {
+    absl::StrAppend(
+        &text, "\n  -n ",
+        node.data_directory.empty() ? "DIRECTORY (of another user's node)" : node.data_directory);
+  }
   return absl::InvalidArgumentError(text);
 }
 
@@ -134,21 +138,37 @@ std::vector<LocalNode> WithDefaultNode(std::vector<LocalNode> nodes, const std::
   return nodes;
 }
 
-// A node that waits for its cluster has only its lock.
-bool ContainsNode(const std::string& directory) {
-  if (!ReadLocalNode(directory).name.empty()) return true;
+std::vector<LocalNode> OnlyTrusted(std::vector<LocalNode> nodes) {
+  std::erase_if(nodes, [](const LocalNode& node) { return !node.is_trusted; });
+  return nodes;
+}
+
+// Returns false if this user is not allowed to find out.
+bool IsKnownToRun(const std::string& directory) {
   return access(absl::StrCat(directory, "/lock").c_str(), R_OK) == 0 && HasProcess(directory);
+}
+
+// Selects the default node, which does not run. Refuses that if the caller could mean one of
+// `others`: `stop --idempotent` would succeed although that node keeps running.
+absl::StatusOr<NodeAddress> StoppedDefaultNode(const NodeChoice& choice,
+                                               const std::vector<LocalNode>& others) {
+  if (!choice.is_harmful || others.empty()) return NodeAddress{.folder = choice.data_directory};
+  return SelectOne(absl::StrCat("no node is running with data directory ", choice.data_directory,
+                                ", but other nodes are"),
+                   others);
 }
 
 // Selects the node if --node is empty or names this machine.
 absl::StatusOr<NodeAddress> FindNodeHere(const NodeChoice& choice, const LocalNodesFn& local) {
   const NodeAddress usual{.folder = choice.data_directory};
-  if (!choice.may_be_another || ContainsNode(choice.data_directory)) return usual;
-  const std::vector<LocalNode> nodes = local();
-  if (nodes.empty()) return usual;
-  const bool is_clear = nodes.size() == 1 || (!choice.is_harmful && AreOneCluster(nodes));
+  if (!choice.may_be_another || IsKnownToRun(usual.folder)) return usual;
+  const std::vector<LocalNode> running = local();
+  const std::vector<LocalNode> nodes = OnlyTrusted(running);
+  if (nodes.empty() || !ReadLocalNode(usual.folder).name.empty())
+    return StoppedDefaultNode(choice, running);
+  const bool is_clear = choice.is_harmful ? running.size() == 1 : AreOneCluster(nodes);
   if (is_clear) return NodeAddress{.folder = nodes.front().data_directory};
-  return SelectOne("several nodes are running on this machine", nodes);
+  return SelectOne("several nodes are running on this machine", running);
 }
 
 // Selects the node on this machine that --node names. Several nodes can have the same host and
@@ -161,7 +181,7 @@ absl::StatusOr<NodeAddress> FindNamedNode(const NodeChoice& choice, const NodeAd
   const std::string prefix = choice.node.substr(0, at);
   const bool is_here = IsThisMachine(remote.host);
   const bool is_default = prefix == "rabbit" || prefix == "warren";
-  const std::vector<LocalNode> nodes = WithDefaultNode(local(), choice.data_directory);
+  const std::vector<LocalNode> nodes = WithDefaultNode(OnlyTrusted(local()), choice.data_directory);
   std::vector<LocalNode> named;
   std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(named),
                [&](const LocalNode& each) { return each.name == remote.host; });
@@ -188,7 +208,12 @@ absl::StatusOr<NodeAddress> FindNamedNode(const NodeChoice& choice, const NodeAd
   }
   if (has_any_prefix || guess.folder.empty()) return guess;
   const std::string other = name_of(guess.folder);
-  if (other.empty()) return guess;  // The node may be starting.
+  if (other.empty()) {  // The node may be starting.
+    if (!choice.is_harmful || !IsKnownToRun(guess.folder)) return guess;
+    return SelectOne(
+        absl::StrCat("a node that does not answer may or may not be '", choice.node, "'"),
+        {ReadLocalNode(guess.folder)});
+  }
   return absl::InvalidArgumentError(absl::StrCat("no node '", choice.node,
                                                  "' is running on this machine; the node in ",
                                                  guess.folder, " is ", other));
@@ -219,7 +244,14 @@ absl::StatusOr<NodeAddress> FindNode(const NodeChoice& choice, const LocalNodesF
     where.port = static_cast<uint16_t>(port);
     where.host.resize(colon);
   }
-  return choice.has_certificates ? where : FindNamedNode(choice, where, local, name_of);
+  if (choice.has_certificates) return where;
+  WARREN_ASSIGN_OR_RETURN(where, FindNamedNode(choice, where, local, name_of));
+  const bool is_default = choice.may_be_another && where.folder == choice.data_directory;
+  if (!is_default || IsKnownToRun(where.folder)) return where;
+  // The default directory may be an old copy of a node whose name is unknown here.
+  std::vector<LocalNode> nameless = local();
+  std::erase_if(nameless, [](const LocalNode& each) { return !each.name.empty(); });
+  return StoppedDefaultNode(choice, nameless);
 }
 
 std::string AskName(const std::string& data_directory) {
@@ -376,10 +408,10 @@ absl::Status Node::Stop() {
     const bool is_unanswered = absl::IsUnavailable(answer) || absl::IsCancelled(answer);
     const bool has_directory = folder_ >= 0;
     if (!is_unanswered || !has_directory) return answer;
-    Disconnect();
     // A starting node can end before its answer has left.
     const bool was_asked = !name_.empty();
     if (IsStopped()) return was_asked ? absl::OkStatus() : answer;
+    Disconnect();
     std::this_thread::sleep_for(kLookInterval);
   } while (std::chrono::steady_clock::now() < deadline_);
   return absl::DeadlineExceededError(

@@ -122,6 +122,47 @@ TEST(CliNodeTest, AnyMemberOfTheOnlyLocalClusterAnswers) {
   EXPECT_EQ(*FindNode(choice, cluster), NodeAddress{.folder = kHere});
 }
 
+// Otherwise `stop --idempotent` would succeed although the only node keeps running.
+TEST(CliNodeTest, HarmfulCommandsDoNotOverlookANodeInAnotherDirectory) {
+  const log::TempDir usual;
+  std::vector<LocalNode> nodes = {
+      {.data_directory = "/other", .name = "", .cluster = "", .is_trusted = false}};
+  const auto find = [&](bool is_harmful, const std::string& name = "") {
+    return FindNode({.node = name,
+                     .data_directory = usual.path(),
+                     .may_be_another = true,
+                     .is_harmful = is_harmful},
+                    [&] { return nodes; });
+  };
+  const auto is_refused = StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("-n /other"));
+  EXPECT_THAT(find(true), is_refused);
+  EXPECT_EQ(*find(false), NodeAddress{.folder = usual.path()});
+  nodes.push_back({.data_directory = "/own", .name = "own", .cluster = "c"});
+  EXPECT_THAT(find(true), is_refused);
+  EXPECT_EQ(*find(false), NodeAddress{.folder = "/own"});
+  std::ofstream(usual.File("identity")) << "name earlier\n";
+  EXPECT_THAT(find(true, "rabbit@earlier"), is_refused);
+  nodes.erase(nodes.begin());
+  EXPECT_EQ(*find(true, "rabbit@earlier"), NodeAddress{.folder = usual.path()});
+  EXPECT_THAT(find(true), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("-n /own")));
+  nodes.clear();
+  EXPECT_EQ(*find(true), NodeAddress{.folder = usual.path()});
+}
+
+TEST(CliNodeTest, HarmfulCommandsDoNotGuessTheNameOfAStartingNode) {
+  const log::TempDir data;
+  const auto find = [&] {
+    return FindNode(
+        {.node = "hare@localhost", .data_directory = data.path(), .is_harmful = true},
+        [] { return std::vector<LocalNode>(); }, [](const std::string&) { return std::string(); });
+  };
+  const int lock = open(data.File("lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  EXPECT_EQ(flock(lock, LOCK_EX), 0);
+  EXPECT_THAT(find(), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(data.path())));
+  close(lock);
+  EXPECT_EQ(*find(), NodeAddress{.folder = data.path()});
+}
+
 TEST(CliNodeTest, ConnectionErrorNamesTheNodeAndASolution) {
   const std::string folder = ::testing::TempDir();
   Node missing({.folder = folder + "/nobody"}, {}, absl::Seconds(5));

@@ -6,11 +6,12 @@ import contextlib
 import os
 import pathlib
 import re
+import subprocess
 import tempfile
 import unittest
 import unittest.mock
 
-from tests.harness import amqp10, http_client
+from tests.harness import amqp10, http_client, programs
 from tests.harness.amqp import wire
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
@@ -97,7 +98,6 @@ class ControlTest(unittest.TestCase):
     def test_a_node_is_seen_before_it_has_opened_its_log(self):
         node = Node("slow")
         self.addCleanup(node.close)
-        pathlib.Path(node.data).mkdir(exist_ok=True)
         os.mkfifo(node.folder / "pipe")  # Opening it blocks.
         node.settings["log.file"] = node.folder / "pipe"
         node.launch()
@@ -235,3 +235,33 @@ class ControlTest(unittest.TestCase):
             self.plugins("disable", "rabbitmq_prometheus", target=nobody)
             self.plugins("is_enabled", "rabbitmq_prometheus", target=nobody, code=69)
             self.plugins("enable", "rabbitmq_prometheus", "--online", target=nobody, code=69)
+
+
+@unittest.skipUnless(os.geteuid() == 0, "it needs root")
+class StartedByRootTest(unittest.TestCase):
+    """Uses nodes that continue as the user nobody."""
+
+    def test_a_configuration_file_cannot_take_a_folder_from_root(self):
+        """The node's user may be able to edit that file."""
+        node = Node(settings={"warren.user": "nobody"})
+        self.addCleanup(node.close)
+        folder = pathlib.Path(node.data)
+        folder.mkdir(exist_ok=True)
+        node.launch()
+        self.addCleanup(node.kill)
+        await_that(lambda: node.group.process.poll() is not None or folder.stat().st_uid != 0, "it has ended")
+        self.assertEqual(folder.stat().st_uid, 0)
+
+    def test_a_node_that_root_cannot_inspect_is_not_overlooked(self):
+        """Root lacks that capability in Docker. Namespaces hide all other nodes from the command."""
+        data = self.enterContext(tempfile.TemporaryDirectory(dir="/tmp"))
+        script = """mount -t tmpfs none /var/lib && ip link set lo up || exit
+            "$0" --config /dev/null --set warren.user=nobody --set "data_dir=$2" --set warren.storage.reserve=0 >&2 &
+            "$1" -n "$2" await_startup && setpriv --bounding-set=-sys_ptrace "$1" stop --idempotent"""
+        isolated = ["unshare", "--pid", "--net", "--fork", "--kill-child", "--mount-proc"]
+        if subprocess.run([*isolated, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("it needs namespaces")
+        ended = subprocess.run([*isolated, "sh", "-c", script, programs.path("warrend"), programs.path("warrenctl"), data],
+                               text=True, capture_output=True, timeout=5 * TIMEOUT, check=False)
+        self.assertIn("another user's node", ended.stderr)
+        self.assertEqual(ended.returncode, 64)

@@ -1,5 +1,6 @@
 """Tests of how nodes without data find their cluster, and of what waiting nodes report."""
 
+import os
 import subprocess
 import tempfile
 import unittest
@@ -81,10 +82,13 @@ class FormationTest(WithThreeSeeds):
 
     def test_waiting_nodes_are_found_without_their_directory(self):
         """Otherwise `stop` would choose another node of the machine, or say that none is running."""
+        if any(os.path.exists(f"/var/lib/{folder}/identity") for folder in ("warren", "rabbitmq/warren")):
+            self.skipTest("warrenctl prefers the node that is installed on this machine")
         nodes = self.launch("a"), self.launch("b")
         for node in nodes:
             self.await_reason(node, f"No answer from {self.addresses['c']}")
-        said = subprocess.run([programs.path("warrenctl"), "ping"], text=True, capture_output=True, check=False).stderr
+        said = subprocess.run([programs.path("warrenctl"), "ping"], env={}, text=True, capture_output=True,
+                              check=False).stderr
         for node in nodes:
             self.assertIn(f"-n {node.data}", said)
 
