@@ -9,6 +9,8 @@ def link_with_pkg_config(package, program):
     """Links the example's object file with the libraries that pkg-config names."""
     (folder,) = package.prefix.glob("lib/**/pkgconfig")
     modules = ("warren-replication", "warren-transport_grpc")
+    required = run("pkg-config", "--print-requires", *modules, PKG_CONFIG_PATH=str(folder))
+    assert "warren-" not in required, f"nested modules make pkgconf 1.8 very slow: {required}"
     flags = run("pkg-config", "--cflags", "--libs", *modules, PKG_CONFIG_PATH=str(folder)).split()
     (compiled,) = program.parent.glob("CMakeFiles/embed.dir/*.o")
     run("c++", "-o", f"{program}-pkg-config", compiled, "-Wl,--start-group", *flags, "-Wl,--end-group")
