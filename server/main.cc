@@ -176,9 +176,9 @@ std::string DirectoryToGive(const Assembled& assembled) {
 
 // Never destroyed: only the end of the process releases the lock.
 const SharedDataLock& ProcessDataLock() {
-  static const auto* const kLock =
+  static const auto* const lock =
       new SharedDataLock(std::make_shared<SharedDataLock::element_type>());
-  return *kLock;
+  return *lock;
 }
 
 // DNS and opening the log can take long, and warrenctl must see the node meanwhile. After an
