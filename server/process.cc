@@ -51,31 +51,28 @@ int OpenFolder(int parent, const char* name) {
   return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-// Closes `folder`.
-void GiveTree(int folder, uid_t uid, gid_t gid, int depth_left) {
-  if (folder < 0) return;
-  static_cast<void>(!fchown(folder, uid, gid));
+// Closes `folder`. The user could rename a folder of root to this name, so it must have no content.
+// A new file system has only lost+found.
+void GiveIfEmpty(int folder, uid_t uid, gid_t gid) {
   const std::unique_ptr<DIR, int (*)(DIR*)> entries(fdopendir(folder), closedir);
   if (entries == nullptr) return static_cast<void>(close(folder));
   while (const dirent* const entry = readdir(entries.get())) {
     const std::string_view name = entry->d_name;
-    if (name == "." || name == "..") continue;
-    static_cast<void>(!fchownat(folder, entry->d_name, uid, gid, AT_SYMLINK_NOFOLLOW));
-    if (depth_left > 0) GiveTree(OpenFolder(folder, entry->d_name), uid, gid, depth_left - 1);
+    if (name != "." && name != ".." && name != "lost+found") return;
   }
+  static_cast<void>(!fchown(folder, uid, gid));
 }
 
 // Ignores errors: the start checks later whether the directory is writable, and some file systems
 // do not support owners.
 void Give(const std::filesystem::path& directory, uid_t uid, gid_t gid) {
-  constexpr int kDepthMax = 16;
   int folder = OpenFolder(AT_FDCWD, directory.is_absolute() ? "/" : ".");
   for (const std::filesystem::path& part : directory.relative_path()) {
     if (folder < 0 || part.empty()) break;
     mkdirat(folder, part.c_str(), 0777);
     close(std::exchange(folder, OpenFolder(folder, part.c_str())));
   }
-  GiveTree(folder, uid, gid, kDepthMax);
+  if (folder >= 0) GiveIfEmpty(folder, uid, gid);
 }
 
 }  // namespace

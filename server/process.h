@@ -24,9 +24,9 @@ void TuneLibraries();
 // In a container, the server may be process 1, which inherits orphaned processes. Lets the kernel
 // remove them when they end. Has no effect in other processes.
 void ReapOrphans();
-// Switches a root process to `user`. Unless `directory` is empty, creates it, and makes that user
-// the owner of it and its content. Follows no symbolic links, not even in that path. Has no effect
-// in processes of other users, or if `user` is empty. Returns NOT_FOUND if there is no such user.
+// Switches a root process to `user`. First creates `directory`, if one is given, and makes that
+// user its owner if it is empty. Follows no symbolic links in that path. Has no effect in processes
+// of other users, or if `user` is empty. Returns NOT_FOUND if there is no such user.
 // Call before the first thread is started.
 absl::Status ContinueAs(const std::string& user, const std::string& directory);
 // Raises the limit on file descriptors to the maximum.

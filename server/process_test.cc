@@ -93,23 +93,29 @@ TEST(SignalsDeathTest, SignalWakesTheWaitingThread) {
   EXPECT_EXIT(wait(), ::testing::ExitedWithCode(3), "");
 }
 
-TEST(ContinueAsDeathTest, RootGivesTheDirectoryToTheUser) {
+uid_t OwnerOf(const fs::path& path) {
+  struct stat state = {};
+  EXPECT_EQ(stat(path.c_str(), &state), 0) << path;
+  return state.st_uid;
+}
+
+TEST(ContinueAsDeathTest, RootGivesOnlyAnEmptyDirectoryToTheUser) {
   if (geteuid() != 0) GTEST_SKIP() << "it needs root";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const fs::path folder = fs::path(::testing::TempDir()) / "continue_as";
   fs::remove_all(folder);
-  fs::create_directories(folder / "log");
-  std::ofstream(folder / "log" / "1") << "x";
-  const auto change = [&folder] {
-    const bool is_changed = ContinueAs("nobody", folder).ok() && geteuid() != 0;
+  fs::create_directories(folder / "volume" / "lost+found");
+  fs::create_directories(folder / "renamed");
+  std::ofstream(folder / "renamed" / "secret") << "x";
+  const auto change = [](const fs::path& data) {
+    const bool is_changed = ContinueAs("nobody", data).ok() && geteuid() != 0;
     std::_Exit(is_changed && setuid(0) != 0 ? 3 : 4);
   };
-  EXPECT_EXIT(change(), ::testing::ExitedWithCode(3), "");
-  for (const fs::path& path : {folder, folder / "log", folder / "log" / "1"}) {
-    struct stat state = {};
-    ASSERT_EQ(stat(path.c_str(), &state), 0);
-    EXPECT_NE(state.st_uid, 0u) << path;
+  for (const std::string_view data : {"new/data", "volume", "renamed"}) {
+    EXPECT_EXIT(change(folder / data), ::testing::ExitedWithCode(3), "");
+    EXPECT_EQ(OwnerOf(folder / data) == 0, data == "renamed") << data;
   }
+  EXPECT_EQ(OwnerOf(folder / "renamed" / "secret"), 0u);
   fs::remove_all(folder);
 }
 
@@ -117,18 +123,16 @@ TEST(ContinueAsDeathTest, LinksDoNotGiveOtherFilesToTheUser) {
   if (geteuid() != 0) GTEST_SKIP() << "it needs root";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const fs::path folder = fs::path(::testing::TempDir()) / "continue_as_links";
-  const fs::path secret = folder / "etc" / "inner" / "secret";
+  const fs::path of_root = folder / "etc" / "inner";
   fs::remove_all(folder);
-  fs::create_directories(secret.parent_path());
-  std::ofstream{secret} << "x";
+  fs::create_directories(of_root);
   fs::create_directories(folder / "home");
-  fs::create_directory_symlink("../etc", folder / "home" / "link");
-  for (const char* const data : {"home", "home/link", "home/link/", "home/link/inner"}) {
+  fs::create_directory_symlink("../etc/inner", folder / "home" / "link");
+  fs::create_directory_symlink("../etc", folder / "home" / "parent");
+  for (const char* const data : {"home", "home/link", "home/link/", "home/parent/inner"}) {
     EXPECT_EXIT(std::_Exit(ContinueAs("nobody", folder / data).ok() ? 3 : 4),
                 ::testing::ExitedWithCode(3), "");
-    struct stat state = {};
-    ASSERT_EQ(stat(secret.c_str(), &state), 0);
-    ASSERT_EQ(state.st_uid, 0u) << data;
+    ASSERT_EQ(OwnerOf(of_root), 0u) << data;
   }
   fs::remove_all(folder);
 }
