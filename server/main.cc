@@ -166,12 +166,22 @@ class ProcessLog {
 };
 
 // Returns the data directory; empty if a file has set it. The node's user may be able to edit that
-// file, and must not choose which of root's files it gets.
+// file, and must not choose which of root's folders it gets.
 std::string DirectoryToGive(const Assembled& assembled) {
   for (const EffectiveSetting& setting : assembled.effective) {
     if (setting.key == "data_dir" && setting.origin.kind == OriginKind::kFile) return "";
   }
   return assembled.config.node.data_dir;
+}
+
+// If root has started the node with warren.user, starts it again as that user, so that nothing that
+// root has read is used or stays in memory. Returns false after an error.
+bool LeaveRoot(const Assembled& read_by_root) {
+  const uid_t before = geteuid();
+  absl::Status status = ContinueAs(read_by_root.config.node.user, DirectoryToGive(read_by_root));
+  if (status.ok() && geteuid() != before) status = ExecuteAgain();
+  if (!status.ok()) Complain(absl::StrCat("error: ", status.message()));
+  return status.ok();
 }
 
 // Never destroyed: only the end of the process releases the lock.
@@ -389,6 +399,7 @@ int Serve(const CommandLine& line, Config config, const Assembled& assembled, Pr
 }
 
 int Main(int argc, const char* const* argv) {
+  NameProcess("warrend");
   const auto parsed = ParseCommandLine(argc, argv, kVersion);
   if (const auto* const end = std::get_if<EndOfProgram>(&parsed)) {
     std::cout << end->to_stdout;
@@ -402,9 +413,15 @@ int Main(int argc, const char* const* argv) {
   }
   if (line.action == CommandLine::Action::kCheckConfig) return CheckConfigFile(line);
 
+  const bool only_prints = line.action == CommandLine::Action::kPrintConfig;
+  // The user may be able to replace files with links, so root opens them only if it knows no user.
+  ConfigSources of_caller = SourcesOf(line);
+  of_caller.without_files = true;
+  if (!only_prints && !LeaveRoot(LoadConfig(of_caller))) return kFailed;
   const Assembled assembled = LoadConfig(SourcesOf(line));
+  if (!only_prints && !LeaveRoot(assembled)) return kFailed;
   if (!Report(assembled.remarks)) return kBadRequest;
-  if (line.action == CommandLine::Action::kPrintConfig) {
+  if (only_prints) {
     std::cout << PrintConfig(assembled.effective);
     return 0;
   }
@@ -423,11 +440,6 @@ int Main(int argc, const char* const* argv) {
   TuneAllocator();
   TuneLibraries();
   RaiseDescriptorLimit();
-  const absl::Status user = ContinueAs(assembled.config.node.user, DirectoryToGive(assembled));
-  if (!user.ok()) {
-    Complain(absl::StrCat("error: ", user.message()));
-    return kFailed;
-  }
   LockEarly(assembled.config.node.data_dir);
   Config config = Completed(assembled.config);
   // Hides the log lines of the start from the operator who types the password.

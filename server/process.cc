@@ -17,10 +17,12 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <stop_token>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
@@ -131,11 +133,23 @@ absl::Status ContinueAs(const std::string& user, const std::string& directory) {
     return absl::PermissionDeniedError(
         absl::StrCat("warren.user: cannot continue as ", user, ": ", std::strerror(errno)));
   }
-  // Otherwise warrenctl could not find the process: the kernel hides processes that have changed
-  // their user.
-  prctl(PR_SET_DUMPABLE, 1);
   return absl::OkStatus();
 }
+
+// The arguments of main() would lack those for the loader of a release's archive.
+absl::Status ExecuteAgain() {
+  std::vector<std::string> words;
+  std::ifstream line("/proc/self/cmdline");
+  for (std::string word; std::getline(line, word, '\0');) words.push_back(std::move(word));
+  if (words.empty()) return absl::NotFoundError("warren.user: this key needs /proc; mount it");
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  execv("/proc/self/exe", arguments.data());
+  return absl::ErrnoToStatus(errno, "warren.user: that user cannot run /proc/self/exe");
+}
+
+void NameProcess(const char* name) { prctl(PR_SET_NAME, name); }
 
 void RaiseDescriptorLimit() {
   rlimit limit = {};

@@ -29,6 +29,11 @@ void ReapOrphans();
 // of other users, or if `user` is empty. Returns NOT_FOUND if there is no such user.
 // Call before the first thread is started.
 absl::Status ContinueAs(const std::string& user, const std::string& directory);
+// Starts the program again in this process, with the same arguments and new memory. Until then, the
+// kernel hides a process that has changed its user. Returns only after an error.
+absl::Status ExecuteAgain();
+// Sets the name that ps, pgrep and warrenctl see. After ExecuteAgain(), it would be "exe".
+void NameProcess(const char* name);
 // Raises the limit on file descriptors to the maximum.
 void RaiseDescriptorLimit();
 

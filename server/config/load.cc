@@ -57,35 +57,7 @@ class Loader {
     const std::vector<std::string> variables =
         sources.only_files ? std::vector<std::string>() : sources.environment;
     RabbitMqEnvironment rabbitmq = ReadRabbitMqEnvironment(variables);
-    const std::string named = sources.file.empty() ? rabbitmq.config_file : sources.file;
-    // On a developer's machine, the files of an installed RabbitMQ are not meant for Warren.
-    const size_t defaults =
-        std::min(sources.default_files.size(), sources.development ? size_t{1} : SIZE_MAX);
-    const std::string file =
-        named.empty() ? FindDefault(std::span(sources.default_files).first(defaults)) : named;
-    const bool is_ours = !sources.file.empty() ||
-                         (!sources.default_files.empty() && file == sources.default_files.front());
-    const bool has_defaults = !sources.development && !sources.default_files.empty();
-    const std::string beside = file.empty() && has_defaults ? sources.default_files.back() : file;
-    if (!beside.empty() || !rabbitmq.plugins_file.empty()) {
-      const std::string folder =
-          std::filesystem::absolute(beside.empty() ? rabbitmq.plugins_file : beside).parent_path();
-      remarks_.warnings = ReadRabbitMqFiles(folder, rabbitmq.plugins_file, &settings_);
-    }
-    if (!is_ours && !sources.development)
-      TakeCookie(absl::StrCat(sources.state_folder, "/rabbitmq/.erlang.cookie"));
-    Take(std::move(rabbitmq.defaults));
-    std::vector<std::string> files =
-        rabbitmq.config_files.empty() ? PartsOf(file) : FilesOf(rabbitmq.config_files);
-    // RabbitMQ's images have a folder conf.d, and no file beside it.
-    if (!sources.file.empty() || IsThere(file)) {
-      files.insert(files.begin(), file);
-    } else if (!named.empty()) {  // RabbitMQ starts, too.
-      remarks_.warnings.push_back({{.kind = OriginKind::kFile, .file = file},
-                                   "",
-                                   "RABBITMQ_CONFIG_FILE names this file, but it does not exist"});
-    }
-    TakeFiles(files, sources.environment);
+    if (!sources.without_files) TakeAllFiles(sources, rabbitmq);
     if (rabbitmq.listener && !HasListeners()) settings_.push_back(*std::move(rabbitmq.listener));
     Take(std::move(rabbitmq.overrides));
     for (const std::string& variable : variables) TakeVariable(variable);
@@ -115,6 +87,39 @@ class Loader {
     std::move(settings.begin(), settings.end(), std::back_inserter(settings_));
   }
 
+  // Also takes the defaults from `rabbitmq`, which override the cookie file.
+  void TakeAllFiles(const ConfigSources& sources, RabbitMqEnvironment& rabbitmq) {
+    const std::string named = sources.file.empty() ? rabbitmq.config_file : sources.file;
+    // On a developer's machine, the files of an installed RabbitMQ are not meant for Warren.
+    const size_t defaults =
+        std::min(sources.default_files.size(), sources.development ? size_t{1} : SIZE_MAX);
+    const std::string file =
+        named.empty() ? FindDefault(std::span(sources.default_files).first(defaults)) : named;
+    const bool is_ours = !sources.file.empty() ||
+                         (!sources.default_files.empty() && file == sources.default_files.front());
+    const bool has_defaults = !sources.development && !sources.default_files.empty();
+    const std::string beside = file.empty() && has_defaults ? sources.default_files.back() : file;
+    if (!beside.empty() || !rabbitmq.plugins_file.empty()) {
+      const std::string folder =
+          std::filesystem::absolute(beside.empty() ? rabbitmq.plugins_file : beside).parent_path();
+      remarks_.warnings = ReadRabbitMqFiles(folder, rabbitmq.plugins_file, &settings_);
+    }
+    if (!is_ours && !sources.development)
+      TakeCookie(absl::StrCat(sources.state_folder, "/rabbitmq/.erlang.cookie"));
+    Take(std::move(rabbitmq.defaults));
+    std::vector<std::string> files =
+        rabbitmq.config_files.empty() ? PartsOf(file) : FilesOf(rabbitmq.config_files);
+    // RabbitMQ's images have a folder conf.d, and no file beside it.
+    if (!sources.file.empty() || MayExist(file)) {
+      files.insert(files.begin(), file);
+    } else if (!named.empty()) {  // RabbitMQ starts, too.
+      remarks_.warnings.push_back({{.kind = OriginKind::kFile, .file = file},
+                                   "",
+                                   "RABBITMQ_CONFIG_FILE names this file, but it does not exist"});
+    }
+    TakeFiles(files, sources.environment);
+  }
+
   bool HasListeners() const {
     return std::any_of(settings_.begin(), settings_.end(), [](const Setting& setting) {
       return absl::StartsWith(setting.key, "listeners.tcp");
@@ -139,7 +144,6 @@ class Loader {
         {.key = "data_dir", .value = home + "/.local/state/warren", .origin = origin});
   }
 
-  static bool IsThere(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
   // Returns the files in the folder conf.d beside `file`.
   static std::vector<std::string> PartsOf(const std::string& file) {
     if (file.empty()) return {};
@@ -150,9 +154,11 @@ class Loader {
   static std::vector<std::string> FilesOf(const std::string& folder_or_pattern) {
     std::error_code error;
     const bool is_folder = std::filesystem::is_directory(folder_or_pattern, error);
+    if (error == std::errc::permission_denied) return {folder_or_pattern};
     std::vector<std::string> files = Matching(folder_or_pattern + (is_folder ? "/*" : ""));
     std::erase_if(files, [&error](const std::string& file) {
-      return !std::filesystem::is_regular_file(file, error);
+      return !std::filesystem::is_regular_file(file, error) &&
+             error != std::errc::permission_denied;
     });
     return files;
   }
@@ -160,13 +166,13 @@ class Loader {
   // Empty: there is none.
   static std::string FindDefault(std::span<const std::string> files) {
     const auto found = std::find_if(files.begin(), files.end(), [](const std::string& file) {
-      return IsThere(file) || !PartsOf(file).empty();
+      return MayExist(file) || !PartsOf(file).empty();
     });
     return found == files.end() ? "" : *found;
   }
 
   void TakeCookie(const std::string& path) {
-    if (!IsThere(path)) return;
+    if (!MayExist(path)) return;
     const Origin origin{.kind = OriginKind::kFile, .file = path};
     FileText read = ReadTextFile(path);
     if (!read.fault.empty()) {
@@ -178,12 +184,14 @@ class Loader {
     if (!read.text.empty()) Take(SettingsOfCookie(read.text, origin));
   }
 
+  // Returns the pattern itself if its folder is unreadable, so that reading it reports an error.
   static std::vector<std::string> Matching(const std::string& pattern) {
+    const auto aborts = [](const char*, int error) { return int{error == EACCES}; };
     glob_t found = {};
     std::vector<std::string> paths;
-    if (glob(pattern.c_str(), 0, nullptr, &found) == 0) {
-      paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    }
+    const int result = glob(pattern.c_str(), 0, aborts, &found);
+    if (result == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    if (result == GLOB_ABORTED) paths = {pattern};
     globfree(&found);
     return paths;  // Ordered by name.
   }

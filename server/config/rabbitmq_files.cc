@@ -52,8 +52,11 @@ std::vector<Remark> ReadRabbitMqFiles(const std::string& folder, const std::stri
   }
   const std::string plugins =
       plugins_file.empty() ? absl::StrCat(folder, "/enabled_plugins") : plugins_file;
+  const FileText list = ReadTextFile(plugins);
+  if (!list.fault.empty() && MayExist(plugins))
+    warnings.push_back(WarningAbout(plugins, "cannot be read: " + list.fault));
   std::vector<std::string> unknown;
-  for (const std::string& name : PluginsIn(ReadTextFile(plugins).text)) {
+  for (const std::string& name : PluginsIn(list.text)) {
     if (base::FindPlugin(name) == nullptr) {
       unknown.push_back(name);
       continue;

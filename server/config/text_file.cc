@@ -1,5 +1,7 @@
 #include "server/config/text_file.h"
 
+#include <unistd.h>
+
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -9,6 +11,10 @@
 #include "server/config/conf_file.h"
 
 namespace warren::server {
+
+bool MayExist(const std::string& path) {
+  return access(path.c_str(), F_OK) == 0 || errno == EACCES;
+}
 
 FileText ReadTextFile(const std::string& path) {
   const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(path.c_str(), "re"), &std::fclose);

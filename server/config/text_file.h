@@ -13,4 +13,7 @@ struct FileText {
 // Refuses files of more than kConfBytesMax.
 FileText ReadTextFile(const std::string& path);
 
+// Also true if this user may not look into the folder: a file there must not be skipped silently.
+bool MayExist(const std::string& path);
+
 }  // namespace warren::server

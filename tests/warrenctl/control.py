@@ -241,6 +241,8 @@ class ControlTest(unittest.TestCase):
 class StartedByRootTest(unittest.TestCase):
     """Uses nodes that continue as the user nobody."""
 
+    ISOLATED = ["unshare", "--pid", "--net", "--fork", "--kill-child", "--mount-proc"]
+
     def test_a_configuration_file_cannot_take_a_folder_from_root(self):
         """The node's user may be able to edit that file."""
         node = Node(settings={"warren.user": "nobody"})
@@ -252,16 +254,53 @@ class StartedByRootTest(unittest.TestCase):
         await_that(lambda: node.group.process.poll() is not None or folder.stat().st_uid != 0, "it has ended")
         self.assertEqual(folder.stat().st_uid, 0)
 
+    def errors_of_start(self, script, arguments="--set warren.user=nobody --config warren.conf"):
+        """Runs the script in an empty /var/lib of its own, and then a node. If that reads all files, its port is an error."""
+        self.require_namespaces()
+        script = f"""mount -t tmpfs -o mode=755 none /var/lib && cd /var/lib && umask 022 && {script} || exit
+            exec "$0" --set listeners.tcp.last=invalid {arguments}"""
+        return subprocess.run([*self.ISOLATED, "sh", "-c", script, programs.path("warrend")],
+                              text=True, capture_output=True, timeout=TIMEOUT, check=False).stderr
+
+    def require_namespaces(self):
+        if subprocess.run([*self.ISOLATED, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("it needs namespaces")
+
+    def test_a_link_does_not_reveal_a_file_of_root(self):
+        """Root has to read this configuration, because it names the user."""
+        errors = self.errors_of_start("echo a-secret >private && chmod 600 private && ln -s private link && "
+                                      r"printf 'warren.user = nobody\nheartbeat = $(</var/lib/link)' >warren.conf",
+                                      "--config warren.conf")
+        self.assertNotIn("a-secret", errors)
+        self.assertIn("Permission denied", errors)
+
+    def test_folders_that_only_root_can_read_are_not_skipped(self):
+        private = "mkdir -m 700 more && touch warren.conf more/a.conf && export RABBITMQ_CONFIG_FILE=warren.conf"
+        for script in ("mv more conf.d", "echo 'include more/*.conf' >warren.conf", "export RABBITMQ_CONFIG_FILES=more",
+                       "export RABBITMQ_CONFIG_FILES=more/a.conf", "RABBITMQ_CONFIG_FILE=more/a.conf"):
+            with self.subTest(script):
+                self.assertRegex(self.errors_of_start(f"{private} && {script}", "--set warren.user=nobody"),
+                                 "error: .* cannot be read: Permission denied")
+
+    def test_root_opens_no_file_if_it_knows_the_user(self):
+        """A link could also lead to a device. Opening this FIFO would block."""
+        self.assertIn("cannot be read: Permission denied", self.errors_of_start("mkfifo -m 600 warren.conf"))
+
+    def test_a_cookie_and_plugins_that_only_root_can_read_are_reported(self):
+        errors = self.errors_of_start("mkdir rabbitmq && touch a.conf && export RABBITMQ_CONFIG_FILE=a.conf && umask 077 && "
+                                      "echo oreo >rabbitmq/.erlang.cookie && echo '[].' >enabled_plugins",
+                                      "--set warren.user=nobody")
+        self.assertRegex(errors, "warning: .*the cluster's secret cannot be read")
+        self.assertRegex(errors, "warning: .*enabled_plugins.*cannot be read")
+
     def test_a_node_that_root_cannot_inspect_is_not_overlooked(self):
         """Root lacks that capability in Docker. Namespaces hide all other nodes from the command."""
         data = self.enterContext(tempfile.TemporaryDirectory(dir="/tmp"))
         script = """mount -t tmpfs none /var/lib && ip link set lo up || exit
             "$0" --config /dev/null --set warren.user=nobody --set "data_dir=$2" --set warren.storage.reserve=0 >&2 &
             "$1" -n "$2" await_startup && setpriv --bounding-set=-sys_ptrace "$1" stop --idempotent"""
-        isolated = ["unshare", "--pid", "--net", "--fork", "--kill-child", "--mount-proc"]
-        if subprocess.run([*isolated, "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("it needs namespaces")
-        ended = subprocess.run([*isolated, "sh", "-c", script, programs.path("warrend"), programs.path("warrenctl"), data],
+        self.require_namespaces()
+        ended = subprocess.run([*self.ISOLATED, "sh", "-c", script, programs.path("warrend"), programs.path("warrenctl"), data],
                                text=True, capture_output=True, timeout=5 * TIMEOUT, check=False)
         self.assertIn("another user's node", ended.stderr)
         self.assertEqual(ended.returncode, 64)

@@ -144,10 +144,12 @@ void AddNodeKeys(Keys* keys) {
       "`/var/lib/rabbitmq/mnesia/warren` if a volume is mounted at `mnesia`";
   keys->push_back(std::move(data_dir));
   Key user = TextKey({"warren.user", kNode,
-                      "If root starts the server, it gives the data directory to this user, and "
-                      "continues as this user. If a configuration file sets data_dir, or the path "
-                      "contains a symbolic link, you must change the owner yourself. The container "
-                      "image sets this key to rabbitmq."},
+                      "If root starts the server, it starts again as this user, who must be able "
+                      "to read the program and the configuration. First, root gives an empty data "
+                      "directory to this user, unless a configuration file sets data_dir, or the "
+                      "path contains a symbolic link. Set this key in the environment, as the "
+                      "container image does, or with --set. Otherwise anyone who can edit a "
+                      "configuration file can override it, and become root."},
                      Place{&Config::node, &NodeSettings::user}, "a user of the operating system");
   user.default_text = "none";
   keys->push_back(std::move(user));
