@@ -8,10 +8,12 @@
 namespace warren::base {
 namespace {
 
-// Every node writes this file when it starts for the first time.
+// Every node writes this file when it starts for the first time. A directory that this user cannot
+// enter counts too: otherwise its node would start with another, empty one.
 bool HoldsNode(const std::filesystem::path& directory) {
   std::error_code error;
-  return std::filesystem::exists(directory / "identity", error);
+  if (std::filesystem::exists(directory / "identity", error)) return true;
+  return error == std::errc::permission_denied && std::filesystem::is_directory(directory, error);
 }
 
 // Returns whether a file system is mounted at the directory. `mounts`: see proc_pid_mountinfo(5).

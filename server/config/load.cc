@@ -67,6 +67,9 @@ class Loader {
       }
     }
     for (const std::string& text : sources.overrides) TakeOverride(text);
+    std::erase_if(settings_, [&sources](const Setting& setting) {  // Others may name files.
+      return sources.without_files && setting.key != "warren.user" && setting.key != "data_dir";
+    });
     Assembled assembled = Assemble(settings_, FileCheck::kReadable);
     const auto prepend = [](std::vector<Remark>* to, std::vector<Remark> from) {
       to->insert(to->begin(), std::make_move_iterator(from.begin()),

@@ -286,6 +286,19 @@ class StartedByRootTest(unittest.TestCase):
         """A link could also lead to a device. Opening this FIFO would block."""
         self.assertIn("cannot be read: Permission denied", self.errors_of_start("mkfifo -m 600 warren.conf"))
 
+    def test_a_node_does_not_leave_its_data_if_it_cannot_read_them(self):
+        errors = self.errors_of_start("mkdir -m 700 warren && touch warren/identity && install -d -o nobody rabbitmq",
+                                      "--set warren.user=nobody --config /dev/null --set listeners.tcp.last=5673")
+        self.assertRegex(errors, "/var/lib/warren.* is not writable for user")
+
+    def test_a_passphrase_can_come_from_a_pipe(self):
+        """The search for the user must not read it."""
+        value = re.search(r'encrypted:[^\s"]+', subprocess.check_output(
+            [programs.path("warrenctl"), "encrypt_conf_value", "word", "phrase"], text=True))[0]
+        errors = self.errors_of_start("mkfifo pipe && (echo phrase >pipe &)", "--config /dev/null "
+                                      f"--set config_entry_decoder.passphrase_file=pipe --set 'default_pass={value}'")
+        self.assertRegex(errors, r"\A[^\n]*listeners.tcp.last[^\n]*\n\Z")
+
     def test_a_cookie_and_plugins_that_only_root_can_read_are_reported(self):
         errors = self.errors_of_start("mkdir rabbitmq && touch a.conf && export RABBITMQ_CONFIG_FILE=a.conf && umask 077 && "
                                       "echo oreo >rabbitmq/.erlang.cookie && echo '[].' >enabled_plugins",
