@@ -258,7 +258,7 @@ class StartedByRootTest(unittest.TestCase):
         """Runs the script in an empty /var/lib of its own, and then a node. If that reads all files, its port is an error."""
         self.require_namespaces()
         script = f"""mount -t tmpfs -o mode=755 none /var/lib && cd /var/lib && umask 022 && {script} || exit
-            exec "$0" --set listeners.tcp.last=invalid {arguments}"""
+            "$0" --set listeners.tcp.last=invalid {arguments}; exit"""  # With exec, the node would outlive a timeout.
         return subprocess.run([*self.ISOLATED, "sh", "-c", script, programs.path("warrend")],
                               text=True, capture_output=True, timeout=TIMEOUT, check=False).stderr
 
