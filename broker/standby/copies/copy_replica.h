@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/ports/lifetime.h"
+#include "broker/standby/copies/waiting_sessions.h"
 #include "broker/streams/asker.h"
 #include "queue/machine/machine.h"
 #include "replication/host/group/group.h"
@@ -115,6 +116,7 @@ class CopyReplica final : public replication::StateMachine {
   // The leader executes one call at a time.
   bool leads_ = false;
   std::deque<Waiting> waiting_;
+  WaitingSessions sessions_;
   std::optional<Proposed> proposed_;
   std::vector<standby::LooseEntry> reusable_;  // Includes those that are not committed yet.
   std::map<uint64_t, Peek> peeks_;

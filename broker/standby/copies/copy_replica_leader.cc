@@ -1,5 +1,6 @@
 // CopyReplica: requests to the leader.
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -55,12 +56,15 @@ void CopyReplica::StopLeading(NodeId leader) {
   if (proposed_) refuse(std::exchange(proposed_, {})->asker);
   for (const Waiting& each : std::exchange(waiting_, {})) refuse(each.asker);
   for (const auto& [tag, peek] : std::exchange(peeks_, {})) refuse(peek.asker);
+  // The group also calls this function at a take-over and at a deletion.
+  sessions_.Invite(std::bind_front(&replication::Group::Send, group_));
 }
 
 void CopyReplica::OnMessage(NodeId from, NodeId leader, replication::SessionMessage message) {
   // Without an answer, a session would double its timeout, and notice the take-over minutes late.
   if (const auto* const command = std::get_if<replication::SessionCommand>(&message)) {
     using replication::SessionRefusal;
+    const absl::Duration delay = leads_ ? sessions_.Add(from, *command) : absl::ZeroDuration();
     return group_->Send(from, command->shard,
                         replication::SessionRefused{
                             .session = command->session,
@@ -68,7 +72,7 @@ void CopyReplica::OnMessage(NodeId from, NodeId leader, replication::SessionMess
                             .number = command->number,
                             .why = leads_ ? SessionRefusal::kBusy : SessionRefusal::kNotLeader,
                             .leader = leader,
-                            .retry_after = {}});
+                            .retry_after = delay});
   }
   const auto* const request = std::get_if<replication::Request>(&message);
   if (request == nullptr) return;
