@@ -5,5 +5,5 @@ warren_library(
 
 warren_test(
   NAME broker_copies_tests
-  SOURCES waiting_sessions_test.cc
-  DEPS warren::session warren::session_testing warren::test_support)
+  SOURCES copy_replica_test.cc waiting_sessions_test.cc
+  DEPS warren::broker_copies warren::replication_testing warren::session_testing warren::test_support)
