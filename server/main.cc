@@ -414,7 +414,8 @@ int Main(int argc, const char* const* argv) {
   if (line.action == CommandLine::Action::kCheckConfig) return CheckConfigFile(line);
 
   const bool only_prints = line.action == CommandLine::Action::kPrintConfig;
-  // The user may be able to replace files with links, so root opens them only if it knows no user.
+  // The node's user may be able to replace configuration files with links. So root opens them only
+  // if neither the environment nor --set names that user.
   ConfigSources of_caller = SourcesOf(line);
   of_caller.without_files = true;
   if (!only_prints && !LeaveRoot(LoadConfig(of_caller))) return kFailed;

@@ -67,7 +67,8 @@ class Loader {
       }
     }
     for (const std::string& text : sources.overrides) TakeOverride(text);
-    std::erase_if(settings_, [&sources](const Setting& setting) {  // Others may name files.
+    // Assemble() would open the files that other settings name, such as that of a passphrase.
+    std::erase_if(settings_, [&sources](const Setting& setting) {
       return sources.without_files && setting.key != "warren.user" && setting.key != "data_dir";
     });
     Assembled assembled = Assemble(settings_, FileCheck::kReadable);

@@ -18,7 +18,7 @@ struct ConfigSources {
   // "NAME=value". Only WARREN_* and some RABBITMQ_* are used.
   std::vector<std::string> environment{};
   bool only_files = false;               // Use the environment only for references and decryption.
-  bool without_files = false;            // Open none, and take only warren.user and data_dir.
+  bool without_files = false;            // Open no file; take only warren.user and data_dir.
   std::vector<std::string> overrides{};  // "key=value" from --set.
   bool development = false;  // Creates the user guest/guest unless configured otherwise.
 };

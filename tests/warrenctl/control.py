@@ -292,7 +292,7 @@ class StartedByRootTest(unittest.TestCase):
         self.assertRegex(errors, "/var/lib/warren.* is not writable for user")
 
     def test_a_passphrase_can_come_from_a_pipe(self):
-        """The search for the user must not read it."""
+        """A pipe can be read only once, so the search for warren.user must not read it."""
         value = re.search(r'encrypted:[^\s"]+', subprocess.check_output(
             [programs.path("warrenctl"), "encrypt_conf_value", "word", "phrase"], text=True))[0]
         errors = self.errors_of_start("mkfifo pipe && (echo phrase >pipe &)", "--config /dev/null "

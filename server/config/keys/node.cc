@@ -147,7 +147,7 @@ void AddNodeKeys(Keys* keys) {
                       "If root starts the server, it starts again as this user, who must be able "
                       "to read the program and the configuration. First, root gives an empty data "
                       "directory to this user, unless a configuration file sets data_dir, or the "
-                      "path contains a symbolic link. Set this key in the environment, as the "
+                      "path contains a symbolic link. Set warren.user in the environment, as the "
                       "container image does, or with --set. Otherwise anyone who can edit a "
                       "configuration file can override it, and become root."},
                      Place{&Config::node, &NodeSettings::user}, "a user of the operating system");
